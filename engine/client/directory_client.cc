@@ -90,7 +90,7 @@ void DirectoryClient::OnRead(const Completion& completion) {
 absl::Status DirectoryClient::TakeAnswer(const Completion& completion,
                                          bool* more) {
   if (completion.fate != Fate::kOk) {
-    return absl::UnavailableError("group 1 does not answer");
+    return absl::UnavailableError("no response from group 1");
   }
   WR_ASSIGN_OR_RETURN(const txn::MultiReadResult answer,
                       ReadResultOf(completion));
@@ -128,7 +128,7 @@ void DirectoryClient::Write() {
   if (!edited.ok() || next_ == known_) return EndChange(edited);
   if (!written.empty() && env_->clock->Monotonic() >= work.deadline) {
     return EndChange(
-        absl::UnavailableError("group 1 does not take the change"));
+        absl::UnavailableError("group 1 did not accept the change in time"));
   }
   work.written.push_back(next_op_());
   const OpId op = work.written.back();

@@ -23,15 +23,16 @@ absl::Status StatusOf(const IndexOrder& order, IndexAnswer::Status status) {
       break;
     case IndexAnswer::Status::kOther:
       return absl::AlreadyExistsError(
-          absl::StrCat("there is another index \"", name,
-                       "\": drop it first, or choose another name"));
+          absl::StrCat("index \"", name,
+                       "\" already exists with a different definition: drop it "
+                       "first, or choose another name"));
     case IndexAnswer::Status::kUnknown:
-      return absl::NotFoundError(absl::StrCat("there is no index \"", name,
-                                              "\"; \"indexes\" lists all"));
+      return absl::NotFoundError(
+          absl::StrCat("index \"", name,
+                       "\" does not exist; list indexes with \"indexes\""));
     case IndexAnswer::Status::kTooMany:
-      return absl::ResourceExhaustedError(
-          absl::StrCat("there are ", query::kMaxIndexes,
-                       " indexes already: drop one first"));
+      return absl::ResourceExhaustedError(absl::StrCat(
+          "too many indexes (max ", query::kMaxIndexes, "): drop one first"));
   }
   return absl::OkStatus();
 }
@@ -39,16 +40,16 @@ absl::Status StatusOf(const IndexOrder& order, IndexAnswer::Status status) {
 absl::Status FailureOf(const Completion& completion) {
   if (completion.reason == wire::Outcome::kUnsupported) {
     return absl::UnimplementedError(
-        "this cluster has no indexes: they need replication.model = \"raft\"");
+        "indexes require replication.model = \"raft\"");
   }
   if (completion.reason == wire::Outcome::kNoSpace) {
     return absl::UnavailableError(
-        "a disk is almost full: delete keys or drop the index, and give the "
-        "same order again");
+        "a disk is almost full: delete keys or drop the index, and repeat the "
+        "command");
   }
   return absl::UnavailableError(
       absl::StrCat("group ", completion.group.value(),
-                   " does not answer: give the same order again"));
+                   " did not respond: repeat the command"));
 }
 
 const Index* Find(const std::vector<Index>& indexes, const std::string& name) {

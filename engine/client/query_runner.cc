@@ -175,10 +175,10 @@ void QueryRunner::OnCompleted(Completion& completion) {
 void QueryRunner::OnRefused(const Completion& completion) {
   switch (completion.reason) {
     case Outcome::kUnsupported:
-      return Finish(absl::UnimplementedError(
-          absl::StrCat("this cluster answers no queries at level ",
-                       wire::LevelName(query_.level.value_or(options_.level)),
-                       "; its replication model says which levels it has")));
+      return Finish(absl::UnimplementedError(absl::StrCat(
+          "this cluster does not support queries at level ",
+          wire::LevelName(query_.level.value_or(options_.level)),
+          "; the available levels depend on the replication model")));
     case Outcome::kWrongShard:
       WR_MARK(kQueryRoutedAgain);
       break;
@@ -188,8 +188,9 @@ void QueryRunner::OnRefused(const Completion& completion) {
     case Outcome::kSessionUnknown:  // a new session is being opened
       break;
     default:
-      return Finish(Left() <= 0 ? TooLate()
-                                : absl::UnavailableError("no group answers"));
+      return Finish(Left() <= 0
+                        ? TooLate()
+                        : absl::UnavailableError("no response from any group"));
   }
   BeginAnew();
 }
@@ -205,14 +206,14 @@ std::string AmountText(Nanos limit) {
 
 absl::Status QueryRunner::TooLate() const {
   const Nanos limit = query_.within > 0 ? query_.within : options_.deadline;
-  std::string done = "and a shard still moved";
+  std::string done = "a shard was still moving";
   if (met_locks()) {
     done = "transactions had locked its keys";
   } else if (run_ != nullptr) {
     done = absl::StrCat(run_->answered(), " of ", run_->groups(),
-                        " groups had answered");
+                        " groups had responded");
   }
-  return absl::DeadlineExceededError(absl::StrCat("no answer within ",
+  return absl::DeadlineExceededError(absl::StrCat("no response within ",
                                                   AmountText(limit), ": ", done,
                                                   "; nothing is returned"));
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 #include "engine/settings/units.h"
 
 namespace wringer::settings {
@@ -17,17 +18,16 @@ void CheckRaft(const replication::RaftOptions& raft,
         absl::StrCat("the heartbeat ", DurationText(raft.heartbeat),
                      " is not shorter than the election timeout ",
                      DurationText(raft.election.low)),
-        "followers would start elections under a healthy leader; a third of "
-        "the timeout or less is usual");
+        "followers would start elections while the leader is healthy; use a "
+        "third of the timeout or less");
   }
   if (raft.lease > raft.election.low) {
-    diagnostics->Error(
-        at + "lease",
-        absl::StrCat("the lease ", DurationText(raft.lease),
-                     " outlives the shortest election timeout ",
-                     DurationText(raft.election.low)),
-        "voters refuse other candidates for one election timeout only; shorten "
-        "the lease");
+    diagnostics->Error(at + "lease",
+                       absl::StrCat("the lease ", DurationText(raft.lease),
+                                    " is longer than the min election timeout ",
+                                    DurationText(raft.election.low)),
+                       "voters reject other candidates for only one election "
+                       "timeout; shorten the lease");
   }
 }
 
@@ -36,8 +36,8 @@ void CheckQuorum(const replication::QuorumOptions& q, std::size_t nodes,
   const std::string at = "replication.quorum.";
   if (q.n > nodes) {
     diagnostics->Error(at + "n",
-                       absl::StrCat("a key cannot have ", q.n, " owners among ",
-                                    nodes, " nodes"),
+                       absl::StrCat("n = ", q.n, ", but the cluster has only ",
+                                    Counted(nodes, "node")),
                        "lower n, or add nodes");
   }
   for (const auto& [key, value] : {std::pair("w", q.w), std::pair("r", q.r)}) {

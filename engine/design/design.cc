@@ -52,14 +52,12 @@ using wal::WalOptions;
 const Table& MemoryTable() {
   using S = MemoryStorageSpec;
   static const Table kTable = InlineTable<S>(
-      "The memory, B-tree and SQLite engines start a checkpoint after "
-      "`checkpoint_every`. With every engine, a replica with a log also starts "
-      "one after this size, and keeps four times as much disk space free; for "
+      "Checkpoint settings of the memory, B-tree and SQLite engines. With any "
+      "engine, a replica with a log also starts a checkpoint after "
+      "`checkpoint_every`, and reserves four times as much disk space; for "
       "these two purposes, the simulator uses at least 4MiB.",
       {Value<SizeCodec, &S::checkpoint_every>(
-           "checkpoint_every",
-           "a checkpoint starts when this much WAL was written since "
-           "the last")
+           "checkpoint_every", "amount of WAL written between checkpoints")
            .AtLeast(4 * 1024)});
   return kTable;
 }
@@ -67,221 +65,233 @@ const Table& MemoryTable() {
 const Table& LsmTable() {
   using S = storage::lsm::Options;
   static const Table kTable = InlineTable<S>(
-      "Options of the LSM engine.",
+      "LSM engine settings.",
       {Value<SizeCodec, &S::memtable_bytes>(
-           "memtable", "a full memtable is written to a table file")
+           "memtable", "size at which the memtable is flushed to a table file")
            .Between(1 << 10, 1 << 30),
-       Value<SizeCodec, &S::block_bytes>(
-           "block", "size of a table's block, before compression")
+       Value<SizeCodec, &S::block_bytes>("block",
+                                         "uncompressed size of a table block")
            .Between(128, 1 << 20),
        Value<SizeCodec, &S::table_bytes>(
-           "table", "size of a file that compaction writes")
+           "table", "target size of the files that compaction writes")
            .Between(1 << 10, 1 << 30),
        Value<SizeCodec, &S::cache_bytes>("cache", "size of the block cache"),
        Value<Count32, &S::open_tables>(
-           "open_tables", "tables whose file, filter and index are kept open")
+           "open_tables",
+           "max number of tables whose file, filter and index are kept open")
            .AtLeast(1),
        Value<Count32, &S::bloom_bits>(
-           "bloom_bits", "bits of the Bloom filter for each key; 0: no filter")
+           "bloom_bits", "Bloom filter bits per key; 0 disables the filter")
            .Between(0, 32),
-       Value<ChoiceCodec<Compression>, &S::compression>(
-           "compression", "how blocks are compressed"),
+       Value<ChoiceCodec<Compression>, &S::compression>("compression",
+                                                        "block compression"),
        Value<ChoiceCodec<Compaction>, &S::compaction>("compaction",
-                                                      "how tables are merged"),
+                                                      "compaction strategy"),
        Value<SizeCodec, &S::level_bytes>("level", "size of level 1")
            .AtLeast(1 << 10),
-       Value<Count32, &S::level_ratio>(
-           "level_ratio",
-           "how many times larger a level is than the one above it")
+       Value<Count32, &S::level_ratio>("level_ratio",
+                                       "size ratio between adjacent levels")
            .Between(2, 100),
        Value<Count32, &S::level0_compact>(
-           "level0_compact", "tables in level 0 that start a compaction")
+           "level0_compact",
+           "number of level 0 tables that triggers a compaction")
            .Between(1, 1000),
        Value<Count32, &S::level0_slow>(
-           "level0_slow", "tables in level 0 that slow writes down")
+           "level0_slow",
+           "number of level 0 tables at which writes are throttled")
            .Between(2, 1000),
-       Value<Count32, &S::level0_stop>("level0_stop",
-                                       "tables in level 0 that stop writes")
+       Value<Count32, &S::level0_stop>(
+           "level0_stop",
+           "number of level 0 tables at which writes are blocked")
            .Between(3, 1000),
-       Value<FlagCodec, &S::direct_io>("direct_io",
-                                       "tables bypass the page cache"),
+       Value<FlagCodec, &S::direct_io>(
+           "direct_io", "bypass the OS page cache for table files"),
        Value<SizeCodec, &S::read_ahead_bytes>(
            "read_ahead",
-           "how much a scan with direct_io, or a merge, reads at once; "
-           "0B: one block")});
+           "read-ahead size for compactions, and for scans with direct_io; 0B "
+           "reads one block at a time")});
   return kTable;
 }
 
 const Table& BtreeTable() {
   using S = storage::btree::Options;
   static const Table kTable = InlineTable<S>(
-      "Options of the B-tree engine.",
+      "B-tree engine settings.",
       {Value<SizeCodec, &S::page_bytes>("page", "page size, a power of two")
            .Between(1 << 10, 64 << 10)
            .PowerOfTwo(),
        Value<SizeCodec, &S::cache_bytes>("cache",
                                          "size of the engine's page cache"),
-       Value<Count32, &S::vacuum_pages>(
-           "vacuum_pages",
-           "pages that one step moves to the front; 0: the file never "
-           "shrinks"),
-       Value<FlagCodec, &S::direct_io>(
-           "direct_io", "pages bypass the page cache of the system")});
+       Value<Count32, &S::vacuum_pages>("vacuum_pages",
+                                        "number of pages moved per vacuum "
+                                        "step; with 0, the file never shrinks"),
+       Value<FlagCodec, &S::direct_io>("direct_io",
+                                       "bypass the OS page cache")});
   return kTable;
 }
 
 const Table& SqliteTable() {
   using S = storage::sqlite::Options;
   static const Table kTable = InlineTable<S>(
-      "Options of SQLite, with SQLite's own names.",
+      "SQLite settings, using SQLite's own names.",
       {Value<SizeCodec, &S::page_bytes>("page", "page size, a power of two")
            .Between(512, 64 << 10)
            .PowerOfTwo(),
        Value<SizeCodec, &S::cache_bytes>("cache",
                                          "size of SQLite's page cache"),
        Value<ChoiceCodec<JournalMode>, &S::journal_mode>(
-           "journal_mode", "how a commit is made atomic"),
+           "journal_mode", "value of PRAGMA journal_mode"),
        Value<ChoiceCodec<Synchronous>, &S::synchronous>(
-           "synchronous", "what is synced, and when")});
+           "synchronous", "value of PRAGMA synchronous")});
   return kTable;
 }
 
 const Table& PrimaryBackupTable() {
   using S = PrimaryBackupOptions;
   static const Table kTable = Section<S>(
-      "Options of primary-backup log shipping.",
+      "Primary-backup replication settings.",
       {Value<ChoiceCodec<AckRule>, &S::ack>(
-           "ack", "which backups the primary waits for before it acknowledges"),
-       Value<Count32, &S::k>("k", "semi-sync: backups to wait for")
+           "ack",
+           "which backups the primary waits for before it acknowledges a "
+           "write"),
+       Value<Count32, &S::k>("k",
+                             "number of backups to wait for with semi-sync")
            .Between(1, 998),
        Value<ChoiceCodec<AckedBy>, &S::acked_by>(
-           "acked_by", "what a backup has done when it acknowledges"),
+           "acked_by", "point at which a backup acknowledges an entry"),
        Value<ChoiceCodec<Visibility>, &S::visible>(
-           "visible", "when a write may be read at the primary"),
+           "visible", "when a write becomes visible on the primary"),
        Value<ChoiceCodec<DegradeRule>, &S::degrade>(
-           "degrade", "what happens when backups do not answer"),
+           "degrade", "behavior when backups do not respond"),
        Value<DurationCodec, &S::degrade_after>(
-           "degrade_after",
-           "time without a response until the degrade rule applies")
+           "degrade_after", "time without a response before `degrade` applies")
            .AtLeast(1),
        Value<ChoiceCodec<FailoverRule>, &S::failover>(
-           "failover", "how a primary is replaced that does not answer"),
-       Value<DurationCodec, &S::heartbeat>(
-           "heartbeat", "pause between the primary's heartbeats")
+           "failover", "how an unresponsive primary is replaced"),
+       Value<DurationCodec, &S::heartbeat>("heartbeat",
+                                           "heartbeat interval of the primary")
            .AtLeast(1),
        Value<DurationCodec, &S::failover_timeout>(
-           "failover_timeout", "time without a heartbeat until a failover")
+           "failover_timeout",
+           "time without a heartbeat before a failover starts")
            .AtLeast(1),
-       Value<DurationCodec, &S::lease>(
-           "lease", "lease granted by the config service, for lease reads")
+       Value<DurationCodec, &S::lease>("lease",
+                                       "duration of the lease that the config "
+                                       "service grants for lease reads")
            .AtLeast(1),
        Value<ShareCodec, &S::drift_bound>(
            "drift_bound",
-           "largest difference in rate between two clocks that leases "
-           "allow for")
+           "max clock drift between two nodes that leases tolerate")
            .Between(0, 400'000),
-       Value<NodeCodec, &S::primary>("primary", "primary of the first epoch"),
+       Value<NodeCodec, &S::primary>("primary", "initial primary"),
        Value<SizeCodec, &S::max_batch>("max_batch",
-                                       "bytes of entries in one message")
+                                       "max size of the entries in one message")
            .AtLeast(1024),
-       Value<Count32, &S::max_inflight>("max_inflight",
-                                        "unacknowledged messages per backup")
+       Value<Count32, &S::max_inflight>(
+           "max_inflight", "max unacknowledged messages per backup")
            .Between(1, 100'000),
        Value<ChoiceCodec<ShipRule>, &S::ship>(
-           "ship", "how entries reach the backups that are in sync")});
+           "ship", "replication topology for in-sync backups")});
   return kTable;
 }
 
 const Table& RaftTable() {
   using S = RaftOptions;
   static const Table kTable = Section<S>(
-      "Options of Raft.",
+      "Raft settings.",
       {Value<DurationRangeCodec, &S::election>(
            "election", "election timeout, chosen at random each time")
            .AtLeast(1),
-       Value<DurationCodec, &S::heartbeat>(
-           "heartbeat", "pause between the leader's heartbeats")
+       Value<DurationCodec, &S::heartbeat>("heartbeat",
+                                           "heartbeat interval of the leader")
            .AtLeast(1),
-       Value<FlagCodec, &S::pre_vote>("pre_vote",
-                                      "ask for votes before raising the term"),
+       Value<FlagCodec, &S::pre_vote>(
+           "pre_vote", "run a pre-vote before incrementing the term"),
        Value<FlagCodec, &S::check_quorum>(
-           "check_quorum", "a leader steps down if no majority answers it"),
+           "check_quorum",
+           "make the leader step down if a majority does not respond"),
        Value<SizeCodec, &S::max_batch>("max_batch",
-                                       "bytes of entries in one message")
+                                       "max size of the entries in one message")
            .AtLeast(1024),
-       Value<Count32, &S::max_inflight>("max_inflight",
-                                        "unacknowledged messages per follower")
+       Value<Count32, &S::max_inflight>(
+           "max_inflight", "max unacknowledged messages per follower")
            .Between(1, 100'000),
        Value<DurationCodec, &S::thrifty>(
            "thrifty",
-           "followers that the quorum does not need get new entries "
-           "together, once in this time: fewer messages and syncs, but "
-           "a follower that fails delays writes by up to twice this "
-           "time; 0: at once"),
+           "batching interval for followers that are not needed for the "
+           "quorum; saves messages and syncs, but a follower failure delays "
+           "writes by up to twice this time; 0 disables it"),
        Value<Count64, &S::snapshot_every>(
            "snapshot_every",
-           "applied entries after which a checkpoint is made and the "
-           "log before it is truncated; 0: only when the storage engine "
-           "asks"),
+           "number of applied entries that triggers a checkpoint and log "
+           "truncation; with 0, only the storage engine triggers them"),
        Value<SizeCodec, &S::snapshot_chunk>(
-           "snapshot_chunk", "bytes of a snapshot in one message")
+           "snapshot_chunk", "max size of the snapshot data in one message")
            .AtLeast(256),
        Value<Count64, &S::keep_entries>(
            "keep_entries",
-           "entries before a snapshot that are kept for slow followers"),
+           "number of entries to retain before a snapshot, for slow followers"),
        Value<DurationCodec, &S::lease>(
-           "lease", "leader lease, before the drift bound is subtracted")
+           "lease",
+           "duration of the leader lease, before the drift bound is subtracted")
            .AtLeast(1),
        Value<ShareCodec, &S::drift_bound>(
            "drift_bound",
-           "largest difference in rate between two clocks that leases "
-           "allow for")
+           "max clock drift between two nodes that leases tolerate")
            .Between(0, 500'000),
        Value<ChoiceCodec<CorruptEntryRule>, &S::on_corrupt_entry>(
            "on_corrupt_entry",
-           "what a node does with damaged entries it may have "
-           "acknowledged, unless its state already contains them"),
+           "action on corrupt log entries that the node may have acknowledged "
+           "and that are not yet in its state"),
        Value<FlagCodec, &S::joint_membership>(
-           "joint_membership", "joint quorums; false: one node at a time"),
+           "joint_membership",
+           "use joint consensus for membership changes; if false, change one "
+           "node at a time"),
        Value<FlagCodec, &S::witness>(
            "witness",
-           "the last node votes and keeps no data: three nodes survive "
-           "one failure with two copies")});
+           "make the last node a witness, which votes but stores no data, so "
+           "that three nodes tolerate one failure with two copies")});
   return kTable;
 }
 
 const Table& QuorumTable() {
   using S = QuorumOptions;
   static const Table kTable = Section<S>(
-      "Options of the leaderless quorum model.",
-      {Value<Count32, &S::n>("n", "owners of a key").Between(1, 999),
-       Value<Count32, &S::w>("w", "durable copies a write waits for")
+      "Leaderless quorum replication settings.",
+      {Value<Count32, &S::n>("n", "number of replicas (owners) per key")
            .Between(1, 999),
-       Value<Count32, &S::r>("r", "answers that a read waits for and merges")
+       Value<Count32, &S::w>("w",
+                             "number of durable copies that a write waits for")
+           .Between(1, 999),
+       Value<Count32, &S::r>(
+           "r", "number of responses that a read waits for and merges")
            .Between(1, 999),
        Value<ChoiceCodec<QuorumScope>, &S::scope>(
-           "scope", "the owners that w and r count"),
+           "scope", "which replicas count toward w and r"),
        Value<ChoiceCodec<VersionScheme>, &S::versions>(
            "versions",
-           "what becomes of concurrent writes; if unset with strong "
-           "reads: abd"),
-       Value<ChoiceCodec<RepairRule>, &S::repair>(
-           "repair", "when a read repairs stale replicas"),
+           "conflict resolution for concurrent writes (with strong reads, the "
+           "default is abd)"),
+       Value<ChoiceCodec<RepairRule>, &S::repair>("repair", "read repair mode"),
        Value<FlagCodec, &S::hints>("hints",
-                                   "keep writes for owners that do not answer"),
+                                   "enable hinted handoff: store writes for "
+                                   "replicas that do not respond"),
        Value<FlagCodec, &S::sloppy>(
-           "sloppy", "hints count toward w; reads ask only owners"),
+           "sloppy",
+           "count hints toward w; reads still query only the key's replicas"),
        Value<DurationCodec, &S::request_timeout>(
-           "request_timeout", "how long an operation waits for copies")
+           "request_timeout",
+           "how long an operation waits for replicas to respond")
            .AtLeast(1),
        Value<DurationCodec, &S::hint_ttl>("hint_ttl",
                                           "age at which hints are dropped")
            .AtLeast(1),
        Value<DurationCodec, &S::hint_replay>(
-           "hint_replay", "pause between attempts to deliver hints")
+           "hint_replay", "interval between attempts to deliver hints")
            .AtLeast(1),
        Value<DurationCodec, &S::anti_entropy>(
-           "anti_entropy", "pause between Merkle comparisons; 0s: none"),
+           "anti_entropy",
+           "interval between Merkle tree comparisons; 0s disables them"),
        Value<DurationCodec, &S::gc_grace>(
            "gc_grace", "age at which tombstones may be collected")});
   return kTable;
@@ -290,23 +300,24 @@ const Table& QuorumTable() {
 const Table& DetectorTable() {
   using S = DetectorOptions;
   static const Table kTable = Section<S>(
-      "The failure detector. It only suspects nodes; the replication model "
-      "decides what follows.",
+      "The failure detector. It only marks nodes as suspected; the replication "
+      "model decides how to react.",
       {Value<ChoiceCodec<DetectorKind>, &S::kind>("kind",
-                                                  "how failures are detected"),
-       Value<DurationCodec, &S::interval>("interval",
-                                          "pause between heartbeats or probes")
+                                                  "detection algorithm"),
+       Value<DurationCodec, &S::interval>(
+           "interval", "interval between heartbeats or probes")
            .AtLeast(1),
        Value<DurationCodec, &S::timeout>(
            "timeout",
-           "timeout, swim: time without a response until a node is "
-           "suspected")
+           "time without a response before a node is suspected (timeout and "
+           "swim only)")
            .AtLeast(1),
-       Value<Count32, &S::phi>("phi",
-                               "phi: level from which a node is suspected")
+       Value<Count32, &S::phi>(
+           "phi", "threshold at which a node is suspected (phi only)")
            .Between(1, 100),
        Value<Count32, &S::indirect>(
-           "indirect", "swim: how many other nodes are asked to ping")
+           "indirect",
+           "number of nodes asked to send an indirect ping (swim only)")
            .Between(0, 100)});
   return kTable;
 }
@@ -317,11 +328,11 @@ const Table& StorageTable() {
   using S = StorageSpec;
   static const Table kTable = Section<S>(
       "The storage engine of every node.",
-      {Value<StorageEngineCodec, &S::engine>("engine", "name of the engine"),
+      {Value<StorageEngineCodec, &S::engine>("engine", "storage engine"),
        Value<SizeCodec, &S::scrub>(
            "scrub",
-           "how much of its files each replica reads a second, to find "
-           "damage before a client does; 0: nothing"),
+           "bytes per second that each replica reads in the background to "
+           "detect corruption; 0 disables scrubbing"),
        SubTable<&S::memory>("memory", MemoryTable),
        SubTable<&S::lsm>("lsm", LsmTable),
        SubTable<&S::btree>("btree", BtreeTable),
@@ -335,22 +346,23 @@ const Table& WalTable() {
       .about = "The write-ahead log of every node.",
       .fields =
           {
-              Value<ChoiceCodec<SyncPolicy>, &S::sync>("sync",
-                                                       "when it is synced"),
+              Value<ChoiceCodec<SyncPolicy>, &S::sync>("sync", "sync policy"),
               Value<DurationCodec, &S::delay>(
                   "delay",
-                  "group: longest time that a record waits for others; "
-                  "interval: pause between syncs"),
+                  "with sync = \"group\", max time that a record waits for "
+                  "others; with \"interval\", time between syncs"),
               Value<FlagCodec, &S::gather>(
                   "gather",
-                  "group: instead of `delay`, wait for the writers that the "
-                  "last sync answered, at most an eighth of a sync's time"),
-              Value<SizeCodec, &S::segment>("segment", "size of one file")
+                  "with sync = \"group\", ignore `delay` and wait for the "
+                  "writers from the previous sync, for at most 1/8 of the sync "
+                  "time"),
+              Value<SizeCodec, &S::segment>("segment",
+                                            "size of a WAL segment file")
                   .Between(16 * 1024, std::int64_t{1} << 30),
               Value<SizeCodec, &S::prefill>(
                   "prefill",
-                  "zeros that are written behind the last record, so that "
-                  "most syncs need not store a new size of the file")
+                  "space to fill with zeros after the last record, so that "
+                  "most syncs do not need to update the file size")
                   .Between(0, std::int64_t{16} << 20),
           },
       .defaults = [] {
@@ -363,14 +375,14 @@ const Table& WalTable() {
 const Table& ReplicationTable() {
   using S = ReplicationSpec;
   static const Table kTable = Section<S>(
-      "The replication model. Options of the models that are not "
-      "chosen may stay, so that `compare` can switch.",
+      "The replication model. Settings for other models are allowed, so that "
+      "`compare` can switch between models.",
       {Value<ChoiceCodec<ReplicationModel>, &S::model>("model",
-                                                       "name of the model"),
+                                                       "replication model"),
        Value<SizeCodec, &S::keep_log>(
            "keep_log",
-           "how much of its log each replica keeps at least, so that "
-           "one that was down gets what it missed, and not all data"),
+           "min amount of log that each replica retains, so that a replica "
+           "that was down can catch up without a full snapshot"),
        SubTable<&S::primary_backup>("primary_backup", PrimaryBackupTable),
        SubTable<&S::raft>("raft", RaftTable),
        SubTable<&S::quorum>("quorum", QuorumTable),
@@ -381,11 +393,11 @@ const Table& ReplicationTable() {
 const Table& OverloadTable() {
   using S = OverloadSpec;
   static const Table kTable = Section<S>(
-      "What nodes and clients do if there is more work than the nodes can do.",
+      "Behavior of nodes and clients under overload.",
       {Value<FlagCodec, &S::protection>(
           "protection",
-          "requests carry their deadline, nodes drop or refuse what they "
-          "cannot answer in time, and clients have a retry budget")});
+          "enable request deadlines, load shedding for requests that cannot be "
+          "served in time, and client retry budgets")});
   return kTable;
 }
 

@@ -57,11 +57,11 @@ WR_ENUM_NAMES(
 WR_ENUM_NAMES(AckRule, kSync, "ack rule", {"async", "waits for no backup"},
               {"semi-sync", "waits for `k` backups"},
               {"sync", "waits for the whole in-sync set"})
-WR_ENUM_NAMES(AckedBy, kRemoteApply, "acknowledgement of a backup",
+WR_ENUM_NAMES(AckedBy, kRemoteApply, "backup ack level",
               {"remote-write", "the backup has written it, not synced"},
               {"remote-sync", "the backup has synced it"},
               {"remote-apply", "the backup has synced and applied it"})
-WR_ENUM_NAMES(Visibility, kAfterAck, "visibility",
+WR_ENUM_NAMES(Visibility, kAfterAck, "visibility rule",
               {"before-ack", "readable at the primary at once"},
               {"after-ack", "readable once the backups have it"})
 WR_ENUM_NAMES(
@@ -69,7 +69,7 @@ WR_ENUM_NAMES(
     {"async",
      "after `degrade_after` the primary acknowledges alone, at level local"},
     {"shrink", "after `degrade_after` they leave the in-sync set"})
-WR_ENUM_NAMES(ShipRule, kCraq, "way of shipping",
+WR_ENUM_NAMES(ShipRule, kCraq, "replication topology",
               {"star", "the primary sends entries to each backup"},
               {"relay",
                "each backup passes entries on to the next one at once"},
@@ -82,7 +82,7 @@ WR_ENUM_NAMES(FailoverRule, kFenced, "failover rule", {"none", "never"},
               {"scripted", "only by faults of kind config"},
               {"unfenced", "by the detector; the old primary is not told"},
               {"fenced", "by an epoch of the config service"})
-WR_ENUM_NAMES(CorruptEntryRule, kTruncate, "rule for damaged entries",
+WR_ENUM_NAMES(CorruptEntryRule, kTruncate, "corrupt entry policy",
               {"halt", "the node stops"},
               {"repair", "fetched again from peers before it votes"},
               {"truncate",
@@ -94,7 +94,7 @@ WR_ENUM_NAMES(
     {"abd", "two phases over a quorum"},
     {"keep", "values of concurrent writes are kept for the client"},
     {"merge", "concurrent changes of counters (7) and sets ({a,b}) are merged"})
-WR_ENUM_NAMES(QuorumScope, kRegion, "scope of quorums",
+WR_ENUM_NAMES(QuorumScope, kRegion, "quorum scope",
               {"all", "all owners of a key"},
               {"region",
                "those in the region of the coordinator: each region is a "
@@ -111,14 +111,14 @@ WR_ENUM_NAMES(DetectorKind, kSwim, "failure detector",
 WR_ENUM_NAMES(Compaction, kTiered, "compaction policy",
               {"leveled", "one sorted run a level"},
               {"tiered", "several runs a level, fewer bytes written"})
-WR_ENUM_NAMES(Compression, kZstd, "compression", {"none", "as it is"},
+WR_ENUM_NAMES(Compression, kZstd, "compression method", {"none", "as it is"},
               {"zstd", "Zstandard"})
-WR_ENUM_NAMES(JournalMode, kPersist, "journal mode of SQLite",
+WR_ENUM_NAMES(JournalMode, kPersist, "SQLite journal mode",
               {"wal", "a write-ahead log"},
               {"delete", "a rollback journal, removed at each commit"},
               {"truncate", "a rollback journal, cut at each commit"},
               {"persist", "a rollback journal, its header cleared"})
-WR_ENUM_NAMES(Synchronous, kExtra, "synchronous level of SQLite",
+WR_ENUM_NAMES(Synchronous, kExtra, "SQLite synchronous level",
               {"off", "never syncs"}, {"normal", "syncs at checkpoints"},
               {"full", "syncs at each commit"}, {"extra", "the same as full"})
 

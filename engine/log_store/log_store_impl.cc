@@ -78,10 +78,12 @@ absl::StatusOr<wal::Recovered> LogStoreImpl::OpenWal(LogReplay* replay) {
   // Open creates the meta cell before the WAL, and increments the incarnation
   // after both. So each of the following states means that files were lost.
   if (cell_->created() && has_wal) {
-    return absl::DataLossError("log store: a WAL without its meta cell");
+    return absl::DataLossError(
+        "log store: the WAL exists, but its meta cell is missing");
   }
   if (meta_.incarnation != Incarnation{} && !has_wal) {
-    return absl::DataLossError("log store: a meta cell without its WAL");
+    return absl::DataLossError(
+        "log store: the meta cell exists, but its WAL is missing");
   }
   return found;
 }
@@ -327,7 +329,7 @@ absl::Status LogStoreImpl::ReadEntries(LogIndex from, LogIndex to,
     if (image_.At(from).verdict != SlotVerdict::kOk) {
       if (!out->empty()) break;
       return absl::DataLossError(
-          absl::StrCat("log entry ", from.value(), " is damaged"));
+          absl::StrCat("log entry ", from.value(), " is corrupt"));
     }
     const std::size_t had = out->size();
     if (InCache(from)) {
@@ -379,7 +381,7 @@ absl::Status LogStoreImpl::ReadRun(LogIndex from, LogIndex to,
     if (!record.has_value() || record->kind != RecordKind::kEntry ||
         record->last != LogPosition{slot.term, from}) {
       return absl::DataLossError(
-          absl::StrCat("log entry ", from.value(), " is damaged on disk"));
+          absl::StrCat("log entry ", from.value(), " is corrupt on disk"));
     }
     out->push_back({.term = slot.term,
                     .index = from,

@@ -29,14 +29,14 @@ absl::Status CheckAddress(Slice text) {
   std::uint32_t port = 0;
   if (colon == Slice::npos || colon == 0 ||
       !absl::SimpleAtoi(text.substr(colon + 1), &port)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "\"", text,
-        "\" is not an address; expected HOST:PORT, such as 127.0.0.1:6379"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("invalid address \"", text,
+                     "\": expected HOST:PORT, such as 127.0.0.1:6379"));
   }
   // Without this check, the system would silently use the port's low 16 bits.
   if (port <= 65'535) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      "\"", text, "\" is not an address: the highest port is 65535"));
+      "invalid address \"", text, "\": the port must be at most 65535"));
 }
 
 absl::StatusOr<Address> ResolveAddress(Slice text) {

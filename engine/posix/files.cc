@@ -343,9 +343,9 @@ class PosixFiles final : public env::FileSystem {
   // it.
   static absl::StatusOr<std::string> Locate(Slice path) {
     const auto refuse = [path] {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "\"", path,
-          "\" is not a valid path: it must be absolute, without . and .."));
+      return absl::InvalidArgumentError(
+          absl::StrCat("invalid path \"", path,
+                       "\": it must be absolute, without . and .."));
     };
     if (path.empty() || path[0] != '/') return refuse();
     if (path == "/") return std::string(".");

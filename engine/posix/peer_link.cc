@@ -77,8 +77,7 @@ void PeerLink::Send(NodeId from, NodeId to, Slice bytes) {
   }
   if (waiting + bytes.size() > network_->options_.queue_bytes) {
     ++network_->stats_.dropped;
-    return Break(
-        absl::ResourceExhaustedError("the queue of unsent messages is full"));
+    return Break(absl::ResourceExhaustedError("the send queue is full"));
   }
   {
     Writer writer(out);
@@ -151,7 +150,7 @@ void PeerLink::OnBytes(Slice bytes) {
   if (secret == secrets.end()) {
     ++network_->stats_.refused;
     return Break(absl::PermissionDeniedError(absl::StrCat(
-        "it does not know the secret of this cluster",
+        "the peer has the wrong cluster secret",
         binding.empty() ? "" : ", or a proxy decrypts the connection")));
   }
   secret_ = *secret;
@@ -204,7 +203,7 @@ void PeerLink::Break(const absl::Status& why) {
 void PeerLink::OnTimer(std::uint64_t) {
   timer_ = env::TimerId{};
   if (state_ == State::kDialling) {
-    return Break(absl::DeadlineExceededError("it did not answer in time"));
+    return Break(absl::DeadlineExceededError("handshake timed out"));
   }
   state_ = State::kIdle;
   if (!queue_.empty()) Dial();
@@ -231,8 +230,8 @@ bool IncomingLink::Open() {
     Refuse(opening
                ? absl::StrCat(
                      NodeName(opening->self),
-                     " belongs to another cluster or looks for another node")
-               : "a connection that did not begin like one of a wringer node");
+                     " belongs to another cluster or expected a different node")
+               : "invalid handshake: the peer is not a wringer node");
     return false;
   }
   peer_ = opening->self;
@@ -251,8 +250,7 @@ bool IncomingLink::Open() {
 bool IncomingLink::Prove() {
   if (input_.size() < kProofBytes) return false;
   if (!SameProof(Slice(input_).substr(0, kProofBytes), proof_)) {
-    Refuse(absl::StrCat(NodeName(peer_),
-                        " does not know the secret of this cluster"));
+    Refuse(absl::StrCat(NodeName(peer_), " has the wrong cluster secret"));
     return false;
   }
   proof_.clear();
@@ -282,7 +280,7 @@ bool IncomingLink::TakeMessage(std::size_t* at) {
   }
   if (HostOf(from) != peer_) {
     Refuse(absl::StrCat(NodeName(peer_),
-                        " sent a message in the name of another node"));
+                        " sent a message with another node's ID"));
     return false;
   }
   if (rest.size() - kHeaderBytes < size) return false;

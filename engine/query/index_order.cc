@@ -26,23 +26,22 @@ class OrderParser {
     } else if (TakeIf("drop")) {
       order.kind = IndexOrder::Kind::kDrop;
       WR_RETURN_IF_ERROR(Expect("index", "drop index by_city"));
-      WR_RETURN_IF_ERROR(ReadName(&order.spec.name, "the name of the index"));
+      WR_RETURN_IF_ERROR(ReadName(&order.spec.name, "an index name"));
     } else {
       order.kind = IndexOrder::Kind::kCreate;
       WR_RETURN_IF_ERROR(Expect("create", kCreate));
       WR_RETURN_IF_ERROR(Expect("index", kCreate));
-      WR_RETURN_IF_ERROR(ReadName(&order.spec.name, "the name of the index"));
+      WR_RETURN_IF_ERROR(ReadName(&order.spec.name, "an index name"));
       WR_RETURN_IF_ERROR(Expect("on", kCreate));
       if (!Now().Is("*")) {
-        WR_RETURN_IF_ERROR(ReadName(&order.spec.prefix, "a prefix of keys"));
+        WR_RETURN_IF_ERROR(ReadName(&order.spec.prefix, "a key prefix"));
       }
       WR_RETURN_IF_ERROR(Expect("*", kCreate));
       WR_RETURN_IF_ERROR(Expect("field", kCreate));
-      WR_RETURN_IF_ERROR(ReadName(&order.spec.field, "the field of records"));
+      WR_RETURN_IF_ERROR(ReadName(&order.spec.field, "a field name"));
     }
     if (Now().kind == Token::Kind::kEnd) return order;
-    return InputError(text_, Now(), "nothing more is expected",
-                      "remove the rest");
+    return InputError(text_, Now(), "unexpected trailing input", "remove it");
   }
 
  private:
@@ -55,7 +54,7 @@ class OrderParser {
   absl::Status Expect(Slice word, Slice example) {
     if (TakeIf(word)) return absl::OkStatus();
     return InputError(text_, Now(), absl::StrCat("expected \"", word, "\""),
-                      absl::StrCat("as in: ", example));
+                      absl::StrCat("example: ", example));
   }
   absl::Status ReadName(std::string* name, Slice what) {
     const Token& token = Now();
@@ -65,7 +64,7 @@ class OrderParser {
                        token.text.size() <= kMaxIndexNameBytes;
     if (!valid) {
       return InputError(text_, token, absl::StrCat("expected ", what),
-                        absl::StrCat("as in: ", kCreate));
+                        absl::StrCat("example: ", kCreate));
     }
     *name = token.text;
     ++place_;

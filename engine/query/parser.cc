@@ -77,8 +77,8 @@ class Parser {
                    Slice otherwise) {
     Fail(token,
          token.kind == Token::Kind::kEnd
-             ? std::string("a word is missing")
-             : absl::StrCat("unknown word \"", token.text, "\""),
+             ? std::string("expected a keyword")
+             : absl::StrCat("unknown keyword \"", token.text, "\""),
          DidYouMean(token.text, known, otherwise));
   }
   void Expect(Slice sign, Slice where) {
@@ -91,8 +91,9 @@ class Parser {
     const auto known = std::find_if(kVerbs.begin(), kVerbs.end(),
                                     [&](Slice name) { return verb.Is(name); });
     if (known == kVerbs.end()) {
-      return FailUnknown(verb, {kVerbs.begin(), kVerbs.end()},
-                         "a query begins with scan, count, sum, min or max");
+      return FailUnknown(
+          verb, {kVerbs.begin(), kVerbs.end()},
+          "a query must begin with scan, count, sum, min or max");
     }
     query_.select.verb = Verb(known - kVerbs.begin());
     if (query_.select.verb >= Verb::kSum) query_.select.of = ReadOperand();
@@ -104,13 +105,14 @@ class Parser {
 
   void ReadRange() {
     constexpr Slice kRemedy =
-        "write * for all keys, user:* for a prefix, or [from, to)";
+        "use * for all keys, user:* for a prefix, or [from, to)";
     if (TakeIf("*")) return;
     if (TakeIf("[")) return ReadBounds();
     const Token first = Take();
-    if (!IsName(first)) return Fail(first, "expected keys", kRemedy);
+    if (!IsName(first)) return Fail(first, "expected a key range", kRemedy);
     if (!TakeIf("*")) {
-      return Fail(first, absl::StrCat("\"", first.text, "\" is no range"),
+      return Fail(first,
+                  absl::StrCat("\"", first.text, "\" is not a key range"),
                   kRemedy);
     }
     query_.keys = shard::RangeOfPrefix(first.text);
@@ -118,7 +120,7 @@ class Parser {
 
   void ReadBounds() {
     constexpr Slice kRemedy =
-        "a range is [from, to), without the key \"to\" itself";
+        "a range has the form [from, to), and excludes \"to\"";
     const Token& opening = tokens_[place_ - 1];
     if (IsName(Now())) query_.keys.begin = Take().text;
     Expect(",", kRemedy);
@@ -126,7 +128,7 @@ class Parser {
     Expect(")", kRemedy);
     const shard::KeyRange& keys = query_.keys;
     if (!keys.end.empty() && keys.begin >= keys.end) {
-      Fail(opening, "no key is in this range", "write the lower key first");
+      Fail(opening, "empty key range", "put the lower key first");
     }
   }
 
@@ -153,22 +155,23 @@ class Parser {
       const Clause& clause = kClauses[i];
       if (!word.Is(clause.word)) continue;
       if (std::exchange(seen_[i], true)) {
-        return Fail(word, absl::StrCat("repeated \"", clause.word, "\""),
-                    "write each clause once");
+        return Fail(word,
+                    absl::StrCat("duplicate clause \"", clause.word, "\""),
+                    "use each clause only once");
       }
       const bool scans = query_.select.verb == Verb::kScan;
       if (clause.needs != 0 && scans != (clause.needs == 1)) {
         return Fail(word,
-                    absl::StrCat("\"", clause.word, "\" needs ",
+                    absl::StrCat("\"", clause.word, "\" requires ",
                                  scans ? "count, sum, min or max" : "scan"),
-                    "remove it, or choose another verb");
+                    "remove it, or use another query type");
       }
       return (this->*clause.read)();
     }
     std::vector<Slice> words;
     for (const Clause& clause : kClauses) words.push_back(clause.word);
     FailUnknown(word, words,
-                "after the keys you can write where, fields, by, desc, limit, "
+                "valid clauses are where, fields, by, desc, limit, "
                 "after, at, within and snapshot");
   }
 
@@ -178,7 +181,7 @@ class Parser {
     do {
       const Token field = Take();
       if (!IsName(field)) {
-        return Fail(field, "expected a field", "as in: fields age, city");
+        return Fail(field, "expected a field", "example: fields age, city");
       }
       query_.select.fields.push_back(field.text);
     } while (TakeIf(","));
@@ -192,7 +195,7 @@ class Parser {
     const std::optional<std::int64_t> number = ParseInteger(limit.text);
     if (limit.kind != Token::Kind::kWord || !number || *number < 1 ||
         *number > kMaxRows) {
-      return Fail(limit, "a limit is a number from 1 to 10000",
+      return Fail(limit, "the limit must be a number from 1 to 10000",
                   "for more rows, continue with: after 'last key'");
     }
     query_.select.limit = std::uint32_t(*number);
@@ -200,7 +203,7 @@ class Parser {
 
   void ReadAfter() {
     const Token key = Take();
-    if (!IsName(key)) return Fail(key, "expected a key", "as in: after 'k7'");
+    if (!IsName(key)) return Fail(key, "expected a key", "example: after 'k7'");
     query_.after = key.text;
   }
 
@@ -209,9 +212,9 @@ class Parser {
   void ReadLevel() {
     const Token word = Take();
     if (word.Is("bounded")) {
-      Expect("(", "as in: at bounded(100ms)");
+      Expect("(", "example: at bounded(100ms)");
       query_.level = {wire::ReadLevelKind::kBounded, ReadDuration()};
-      return Expect(")", "as in: at bounded(100ms)");
+      return Expect(")", "example: at bounded(100ms)");
     }
     for (const auto& [name, kind] : kLevels) {
       if (word.Is(name)) query_.level = {kind, 0};
@@ -236,7 +239,8 @@ class Parser {
       if (*number < 1 || *number > kLongestWithin / length) break;
       return *number * length;
     }
-    Fail(word, "expected a time of at most an hour", "as in 200ms, 5s or 2min");
+    Fail(word, "expected a duration of at most one hour",
+         "example: 200ms, 5s or 2min");
     return 0;
   }
 
@@ -247,7 +251,7 @@ class Parser {
     if (token.Is("key")) return {.kind = Operand::Kind::kKey};
     if (token.Is("value")) return {.kind = Operand::Kind::kValue};
     if (!IsName(token)) {
-      Fail(token, "expected a field", "name a field of records, key or value");
+      Fail(token, "expected a field", "use a field name, key or value");
     }
     return {.kind = Operand::Kind::kField, .field = token.text};
   }
@@ -274,14 +278,15 @@ class Parser {
 
   Condition ReadOne(int depth) {
     if (depth > kMaxNested) {
-      Fail(Now(), "this condition is nested too deeply", "use fewer brackets");
+      Fail(Now(), "this condition is nested too deeply",
+           "use fewer parentheses");
     }
     if (TakeIf("not")) {
       return {.kind = Kind::kNot, .parts = {ReadOne(depth + 1)}};
     }
     if (TakeIf("(")) {
       Condition inner = ReadAny(depth + 1);
-      Expect(")", "close the bracket");
+      Expect(")", "close the parenthesis");
       return inner;
     }
     Condition one{.left = ReadOperand()};
@@ -296,11 +301,11 @@ class Parser {
     }
     if (TakeIf("in")) {
       one->kind = Kind::kIn;
-      Expect("(", "as in: city in ('Oslo', 'Bergen')");
+      Expect("(", "example: city in ('Oslo', 'Bergen')");
       do {
         one->literals.push_back(ReadLiteral());
       } while (TakeIf(","));
-      return Expect(")", "as in: city in ('Oslo', 'Bergen')");
+      return Expect(")", "example: city in ('Oslo', 'Bergen')");
     }
     for (const auto& [sign, kind] : kComparisons) {
       if (!TakeIf(sign)) continue;
@@ -309,7 +314,7 @@ class Parser {
       return;
     }
     Fail(Now(), "expected a comparison",
-         "write =, !=, <, <=, >, >=, starts, in or exists");
+         "use =, !=, <, <=, >, >=, starts, in or exists");
   }
 
   Literal ReadLiteral() {
@@ -320,13 +325,13 @@ class Parser {
       return {.text = token.text, .number = number};
     }
     if (token.kind == Token::Kind::kWord && AsDecimal(token.text)) {
-      Fail(token, "a number in a query has at most nine decimals", "round it");
+      Fail(token, "number with more than nine decimal places", "round it");
       return {};
     }
-    Fail(token, "expected a number or a text in quotes",
+    Fail(token, "expected a number or a quoted string",
          token.kind == Token::Kind::kWord
-             ? absl::StrCat("write '", token.text, "'")
-             : std::string("as in: age >= 30 or city = 'Oslo'"));
+             ? absl::StrCat("use '", token.text, "'")
+             : std::string("example: age >= 30 or city = 'Oslo'"));
     return {};
   }
 

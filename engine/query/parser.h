@@ -11,8 +11,8 @@ namespace wringer::query {
 // If `text` is no valid query, returns kInvalidArgument with the mistake, its
 // position and how to correct it:
 //
-//   unknown word "wehre" at 13: scan user:* >wehre< city = 'Oslo'; did you mean
-//   "where"?
+//   unknown keyword "wehre" at character 13: scan user:* >wehre< city = 'Oslo';
+//   did you mean "where"?
 //
 // The message has one line, even if the text has several. No input makes the
 // parser crash.

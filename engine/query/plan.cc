@@ -29,14 +29,14 @@ std::string ReadLine(const Query& query, const std::vector<GroupKeys>& groups) {
       });
   return absl::StrCat("read      ", keys, " of group",
                       groups.size() > 1 ? "s " : " ", names,
-                      groups.size() > 1 ? ", all at once" : "");
+                      groups.size() > 1 ? ", in parallel" : "");
 }
 
 std::string ReturnLine(const Selection& select) {
   if (select.verb != Verb::kScan) {
-    return absl::StrCat("return    one result of each group",
+    return absl::StrCat("return    one result per group",
                         select.by ? " for each value of \"by\"" : "",
-                        "; the client adds them up");
+                        "; the client combines them");
   }
   return absl::StrCat("return    ",
                       select.fields.empty()
@@ -81,7 +81,7 @@ std::vector<std::string> Explain(const Query& query,
   std::vector<std::string> lines = {ReadLine(query, groups)};
   if (table.placement() == shard::Placement::kHash && !groups.empty()) {
     lines.emplace_back(
-        "          placed by hash: each group looks at all its keys");
+        "          hash placement: each group scans all its keys");
   }
   const Condition& where = query.select.where;
   if (where != Condition{}) {
@@ -89,8 +89,8 @@ std::vector<std::string> Explain(const Query& query,
   }
   lines.push_back(ReturnLine(query.select));
   lines.push_back(groups.size() > 1 && !query.snapshot
-                      ? "isolation each group at one point in time; different "
-                        "groups at different ones"
+                      ? "isolation one snapshot per group; groups may be read "
+                        "at different times"
                       : "isolation all keys at one point in time");
   return lines;
 }

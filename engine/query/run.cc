@@ -18,8 +18,8 @@ namespace {
 
 absl::Status TooManyTotals() {
   return absl::InvalidArgumentError(
-      absl::StrCat("\"by\" finds more than ", kMaxRows,
-                   " different values, or more than 4 MiB of them: choose "
+      absl::StrCat("\"by\" produces more than ", kMaxRows,
+                   " distinct values, or more than 4 MiB of them: choose "
                    "another field, or fewer keys"));
 }
 
@@ -109,8 +109,7 @@ void Run::OnPage(GroupId group, NodeId node, LogPosition at,
       lost_ = query_.snapshot && parts_.size() > 1;
       return Begin(&*part);
     case PageResult::Status::kLate:
-      failure_ =
-          absl::DeadlineExceededError("the time of the query has passed");
+      failure_ = absl::DeadlineExceededError("query timed out");
       return;
     case PageResult::Status::kTooMany:
       failure_ = TooManyTotals();
@@ -229,8 +228,7 @@ absl::Status Run::MergeTotals(Answer* answer) {
   for (const Total& total : answer->totals) {
     if (!total.overflowed) continue;
     return absl::InvalidArgumentError(
-        "the sum, or a part of it, does not fit into 64 bits: add up fewer "
-        "keys");
+        "the sum or a partial sum overflows 64 bits: sum fewer keys");
   }
   return absl::OkStatus();
 }

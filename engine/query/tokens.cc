@@ -50,8 +50,8 @@ absl::Status InputError(Slice query, const Token& token, Slice problem,
   const std::size_t from = token.at - std::min(token.at, kContext);
   const std::size_t behind = token.at + token.size;
   const std::string place = token.kind == Token::Kind::kEnd
-                                ? "at the end"
-                                : absl::StrCat("at ", token.at + 1);
+                                ? "at end of input"
+                                : absl::StrCat("at character ", token.at + 1);
   return absl::InvalidArgumentError(absl::StrCat(
       Printable(problem), " ", place, ": ", from > 0 ? "..." : "",
       Printable(query.substr(from, token.at - from)), ">",
@@ -75,8 +75,8 @@ absl::Status Split(Slice query, std::vector<Token>* tokens) {
     if (query[i] == '\'') {
       token.kind = Token::Kind::kText;
       if (!ReadQuoted(query, &token)) {
-        return InputError(query, token, "a text does not end",
-                          "close it with ', and write '' for a quote in it");
+        return InputError(query, token, "unterminated string",
+                          "close it with ', and escape quotes as ''");
       }
     } else if (IsWordLetter(query[i])) {
       token.kind = Token::Kind::kWord;
@@ -92,9 +92,10 @@ absl::Status Split(Slice query, std::vector<Token>* tokens) {
       token.kind = Token::Kind::kSign;
       if (sign == std::end(kSigns)) {
         token.size = 1;
-        return InputError(query, token, "unknown sign",
-                          "put keys and texts with such letters into quotes: "
-                          "'a b'");
+        return InputError(
+            query, token, "unexpected character",
+            "quote keys and strings that contain special characters: "
+            "'a b'");
       }
       token.size = sign->size();
       token.text = std::string(*sign);

@@ -28,7 +28,7 @@ struct Token {
 // The last token is always kEnd.
 absl::Status Split(Slice query, std::vector<Token>* tokens);
 
-// Returns an error such as "PROBLEM at 13: scan user:* >wehre< city = 'Oslo';
+// Returns an error such as "PROBLEM at character 13: scan user:* >wehre< city;
 // REMEDY". Unprintable characters become "?".
 absl::Status InputError(Slice query, const Token& token, Slice problem,
                         Slice remedy);

@@ -84,7 +84,7 @@ void Driver::Start(replication::Start start) {
   // not ignore. Halt, as after any other failure.
   if (parts_->replicator->status().role == replication::Role::kStarting) {
     return Halt(absl::DataLossError(
-        "the log is damaged and may lack what this node acknowledged"));
+        "the log is corrupt, and acknowledged entries may be missing"));
   }
   if (durable_before_start_) OnDurable(parts_->log->durable());
 }
@@ -644,9 +644,10 @@ void Driver::OnStateFailed(const absl::Status& why) {
     }
     if (!aside.ok()) return ReportHalt(why);
     WR_MARK(kDamagedStateSetAside);
-    ReportHalt(absl::DataLossError(absl::StrCat(
-        why.message(),
-        "; the next start gets the data from the other replicas")));
+    ReportHalt(
+        absl::DataLossError(absl::StrCat(why.message(),
+                                         "; after a restart, the node recovers "
+                                         "its data from the other replicas")));
   });
 }
 
@@ -655,7 +656,7 @@ void Driver::OnStateFailed(const absl::Status& why) {
 // may hold the only copy of an acknowledged write.
 void Driver::OnDiverged() {
   const absl::Status why = absl::DataLossError(
-      "this node has executed entries that the other nodes do not have");
+      "this node has applied entries that the other nodes do not have");
   if (!Restorable(why)) return Halt(why);
   StopParts();
   parts_->env->fibers->Spawn("damaged copy", [this, why] {
@@ -672,8 +673,8 @@ void Driver::OnDiverged() {
     ReportHalt(
         absl::DataLossError(absl::StrCat(
             why.message(),
-            "; the next start gets the data from them. The old data "
-            "are kept in ",
+            "; after a restart, it recovers its data from them. The old data "
+            "is kept in ",
             parts_->options.log.directory, ".damaged and ", data, ".damaged")),
         /*diverged=*/true);
   });

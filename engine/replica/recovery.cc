@@ -71,7 +71,7 @@ absl::Status JoinLogAndState(LogStore* log, LogPosition applied,
   // it installed the snapshot.
   if (applied.index == log->base().index && !recovered->restarted) {
     return absl::DataLossError(
-        "the log does not continue the state in the engine");
+        "the log does not match the state of the storage engine");
   }
   WR_MARK(kLogRestartedBehindState);
   log->SubmitRestart(applied);
@@ -161,8 +161,8 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
   WR_ASSIGN_OR_RETURN(const storage::RecoveryReport report,
                       parts.engine->Open());
   if (!report.quarantined.empty()) {
-    return absl::DataLossError(
-        absl::StrCat("the engine found damage: ", report.quarantined[0]));
+    return absl::DataLossError(absl::StrCat(
+        "the storage engine found corruption: ", report.quarantined[0]));
   }
   replication::Start start;
   if (parts.has_log()) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/check.h"
+#include "engine/base/counted.h"
 #include "engine/base/suggest.h"
 #include "engine/settings/names.h"
 #include "engine/settings/parse_toml.h"
@@ -106,7 +107,8 @@ bool ReportOtherKind(const DocEntry& entry, const Place& place,
   }
   log->Error(
       entry.span,
-      absl::StrCat("a ", kind, " ", names.what, " has no `", entry.key, "`"),
+      absl::StrCat(names.what, " \"", kind, "\" does not support `", entry.key,
+                   "`"),
       absl::StrCat("`", entry.key, "` is for ", Listed(takers), "; ", kind,
                    " takes ", Listed(place.table.Keys(place.kinds))));
   return true;
@@ -161,12 +163,11 @@ void BindTable(const DocValue& value, const Place& place, void* object,
 void BindRows(const DocEntry& entry, const Field& field, const Table& top,
               const std::string& name, void* object, DiagnosticLog* log) {
   if (!entry.value.is_array()) {
-    log->Error(
-        entry.value.span,
-        absl::StrCat("`", entry.key, "` takes a list of tables, but this is ",
-                     Describe(entry.value)),
-        absl::StrCat("write ", entry.key,
-                     " = [ { ... }, { ... } ], one per line"));
+    log->Error(entry.value.span,
+               absl::StrCat("`", entry.key, "` must be a list of tables, not ",
+                            Describe(entry.value)),
+               absl::StrCat("write ", entry.key,
+                            " = [ { ... }, { ... } ], one per line"));
     return;
   }
   const Table& table = field.table();
@@ -200,12 +201,13 @@ void BindEntry(const DocEntry& entry, const Field& field, const Place& place,
 void BindTable(const DocValue& value, const Place& place, void* object,
                DiagnosticLog* log) {
   if (!value.is_table()) {
-    log->Error(value.span,
-               absl::StrCat("[", place.name, "] ",
-                            place.row ? "holds tables" : "is a table",
-                            ", but this is ", Describe(value)),
-               absl::StrCat("write { key = value, ... } with ",
-                            Sample(place.table.Keys(place.kinds))));
+    log->Error(
+        value.span,
+        absl::StrCat("[", place.name, "] ",
+                     place.row ? "entries must be tables" : "must be a table",
+                     ", not ", Describe(value)),
+        absl::StrCat("write { key = value, ... } with ",
+                     Sample(place.table.Keys(place.kinds))));
     return;
   }
   for (const DocEntry& entry : value.entries) {
@@ -274,7 +276,7 @@ std::string HelpForUnknownPath(const Table& top, Slice path) {
   if (!ends.empty() && ends.size() <= 4) {
     return absl::StrCat("did you mean ", absl::StrJoin(ends, " or "), "?");
   }
-  return "write each key with its table: replication.model";
+  return "use the full dotted path, such as replication.model";
 }
 
 std::vector<Diagnostic> DiagnosticsOf(
@@ -307,8 +309,8 @@ std::vector<Diagnostic> DiagnosticsOf(
   if (log.dropped() > 0 && !out.empty()) {
     Diagnostic more = out.back();
     more.severity = Severity::kError;
-    more.message = absl::StrCat("and ", log.dropped(), " more mistakes");
-    more.help = "correct these first";
+    more.message = absl::StrCat("and ", Counted(log.dropped(), "more error"));
+    more.help = "fix the errors above first";
     out.push_back(std::move(more));
   }
   return out;

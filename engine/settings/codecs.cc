@@ -19,7 +19,7 @@ std::string QuotesHelp(const DocValue& value, Dimension dimension) {
   const bool number =
       value.is_integer() || value.kind == DocValue::Kind::kFloat;
   return absl::StrCat(NounOf(dimension),
-                      number ? " is quoted and carries a unit: " : " is ",
+                      number ? " needs quotes and a unit: " : " is ",
                       number ? "" : "written like ", ExampleOf(dimension),
                       "; units: ", UnitsOf(dimension));
 }
@@ -29,7 +29,7 @@ std::string QuotesHelp(const DocValue& value, Dimension dimension) {
 void WrongType(const DocValue& value, const Field& field, Slice wanted,
                std::string help, DiagnosticLog* log) {
   log->Error(value.span,
-             absl::StrCat("`", field.key, "` takes ", wanted, ", but this is ",
+             absl::StrCat("`", field.key, "` must be ", wanted, ", not ",
                           Describe(value)),
              std::move(help));
 }
@@ -52,7 +52,7 @@ bool InBounds(std::int64_t n, std::optional<Dimension> dimension,
   log->Error(
       value.span,
       absl::StrCat("`", field.key, "` cannot be ", Number(n, dimension)),
-      open ? absl::StrCat("the smallest value is ", low)
+      open ? absl::StrCat("the minimum is ", low)
            : absl::StrCat("allowed: ", low, " to ", Number(b.high, dimension)));
   return false;
 }
@@ -132,7 +132,7 @@ std::optional<std::size_t> ReadChoice(const DocValue& value, const Field& field,
   if (!names.at(*i).built) {
     log->Error(
         value.span,
-        absl::StrCat("there is no ", names.what, " \"", value.text, "\""),
+        absl::StrCat("unsupported ", names.what, " \"", value.text, "\""),
         std::string(names.at(*i).about));
     return std::nullopt;
   }
@@ -166,7 +166,7 @@ void UnknownWord(const DocValue& at, Slice what,
   if (known.size() <= kLongestListing) {
     absl::StrAppend(&help, help.empty() ? "" : " ", "known: ", Listed(known));
   } else if (help.empty()) {
-    help = absl::StrCat("there are ", known.size(), ", among them ", known[0],
+    help = absl::StrCat("there are ", known.size(), ", including ", known[0],
                         ", ", known[1], ", ", known[2]);
   }
   log->Error(at.span, absl::StrCat("unknown ", what, " \"", at.text, "\""),
@@ -193,7 +193,7 @@ void NodeCodec::Read(const DocValue& value, const Field& field, NodeId* out,
   const NodeId id = ParseNodeName(value.text);
   if (!IsReplica(id)) {
     log->Error(value.span,
-               absl::StrCat("\"", value.text, "\" is not a node's name"),
+               absl::StrCat("invalid node name \"", value.text, "\""),
                std::string(kHelp));
     return;
   }

@@ -78,12 +78,12 @@ constexpr std::int64_t LargestOf() {
 template <Dimension kDimension, typename T>
 struct Quantity {
   using Type = T;
-  static constexpr Slice kType = kDimension == Dimension::kDuration ? "duration"
-                                 : kDimension == Dimension::kSize   ? "size"
-                                 : kDimension == Dimension::kShare  ? "share"
-                                 : kDimension == Dimension::kBandwidth
-                                     ? "bandwidth"
-                                     : "rate error";
+  static constexpr Slice kType =
+      kDimension == Dimension::kDuration    ? "duration"
+      : kDimension == Dimension::kSize      ? "size"
+      : kDimension == Dimension::kShare     ? "percentage"
+      : kDimension == Dimension::kBandwidth ? "bandwidth"
+                                            : "rate error";
   static constexpr bool kTextual = true;
   static void Read(const DocValue& value, const Field& field, T* out,
                    DiagnosticLog* log) {
@@ -210,7 +210,7 @@ struct ChoiceCodec {
 template <typename T>
 struct FlagSetCodec {
   using Type = T;
-  static constexpr Slice kType = "list of words";
+  static constexpr Slice kType = "list of names";
   static constexpr bool kTextual = false;
   static std::vector<Slice> Words() {
     std::vector<Slice> out;

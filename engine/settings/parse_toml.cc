@@ -40,6 +40,14 @@ std::string Written(const toml::node& node) {
   return out.str();
 }
 
+// toml++ prints 17 digits, which turns 0.1 into 0.10000000000000001.
+std::string FloatText(const toml::node& node) {
+  std::ostringstream out;
+  out.precision(15);
+  out << node.as_floating_point()->get();
+  return out.str().find('.') == std::string::npos ? Written(node) : out.str();
+}
+
 DocValue Convert(const toml::node& node, std::uint32_t source);
 
 void ConvertTable(const toml::table& table, std::uint32_t source,
@@ -85,7 +93,7 @@ DocValue Convert(const toml::node& node, std::uint32_t source) {
       break;
     case toml::node_type::floating_point:
       out.kind = DocValue::Kind::kFloat;
-      out.text = Written(node);
+      out.text = FloatText(node);
       break;
     default:
       out.kind = DocValue::Kind::kDate;
@@ -140,9 +148,9 @@ std::optional<SyntaxError> FindDeepNesting(Slice text, std::uint32_t source) {
     if (dots > kDeepest || brackets > kDeepest) {
       SyntaxError error;
       error.span = {.source = source, .line = line, .column = 1, .length = 1};
-      error.message =
-          absl::StrCat("tables nest deeper than ", kDeepest, " levels here");
-      error.help = "no key of a scenario has more than four names";
+      error.message = absl::StrCat("tables are nested more than ", kDeepest,
+                                   " levels deep");
+      error.help = "scenario keys have at most four components";
       return error;
     }
   }

@@ -24,10 +24,9 @@ void HidePasswords(bool malformed, Slice place,
     mistake.source_line = "(not shown)";
     mistake.column = mistake.length = 1;
     if (!malformed) continue;
-    mistake.message = "mistake in a line that may contain a password";
+    mistake.message = "error in a line that may contain a password";
     mistake.help = absl::StrCat(
-        "write password = \"...\" and users = \"...\" at most once, and ",
-        place);
+        "write password = \"...\" and users = \"...\" at most once, ", place);
   }
 }
 

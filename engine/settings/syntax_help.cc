@@ -67,9 +67,9 @@ std::string BareWordHelp(Slice word) {
   const std::string lower = absl::AsciiStrToLower(word);
   if (lower == "true" || lower == "yes" || lower == "on" || lower == "false" ||
       lower == "no" || lower == "off") {
-    return "booleans are written true and false";
+    return "write booleans as true or false";
   }
-  return absl::StrCat("text is quoted: \"", word, "\"");
+  return absl::StrCat("strings must be quoted: \"", word, "\"");
 }
 
 // The first line before line `before` that defines `name`; 0 if there is none.
@@ -95,11 +95,11 @@ std::string DuplicateHelp(Slice text, const SyntaxError& error) {
   const Slice name = parts.size() > 1 ? Slice(parts[1]) : Slice();
   const std::uint32_t first = FirstLineOf(text, name, error.span.line);
   const std::string where =
-      first > 0 ? absl::StrCat("`", name, "` was first given in line ", first)
-                : absl::StrCat("`", name, "` was given before");
+      first > 0 ? absl::StrCat("`", name, "` was first defined on line ", first)
+                : absl::StrCat("`", name, "` is already defined");
   return absl::StrCat(where, absl::StrContains(error.message, "table")
                                  ? "; put all its keys under one [header]"
-                                 : "; keep one of them");
+                                 : "; remove the duplicate");
 }
 
 struct Remedy {
@@ -109,30 +109,30 @@ struct Remedy {
 
 constexpr Remedy kRemedies[] = {
     {"inline table: expected key or closing",
-     "an inline table { ... } stays on one line; give a long one a [header] of "
-     "its own"},
-    {"dangling comma", "take out the comma before the closing }"},
+     "an inline table { ... } must fit on one line; use a [header] for a long "
+     "table"},
+    {"dangling comma", "remove the comma before the closing }"},
     {"array: expected comma",
      "put a comma between the elements, and a ] after the last"},
     {"unescaped control characters",
-     "close the string with a quote on its line; text of several lines stands "
-     "between \"\"\" and \"\"\""},
-    {"encountered end-of-file",
-     "something opened before is not closed: a quote, a [ or a {"},
-    {"expected '='", "write key = value; headers stand in [brackets]"},
+     "close the string on the same line, or use \"\"\" for a multi-line "
+     "string"},
+    {"encountered end-of-file", "look for an unclosed quote, [ or {"},
+    {"expected '='", "write key = value, or a table header in [brackets]"},
     {"expected value", "a value is missing: key = \"value\""},
     {"not representable in 64 bits",
-     "integers reach 2^63-1; larger seeds are strings: \"0xffffffffffffffff\""},
+     "the max integer is 2^63-1; write larger seeds as strings: "
+     "\"0xffffffffffffffff\""},
     {"unknown escape",
-     "write \\\\ for a backslash, or use single quotes, which know no escapes"},
+     "write \\\\ for a backslash, or use single quotes, which disable escapes"},
     {"utf-8", "save the file as UTF-8"},
     {"expected ']'", "close the header with ]"},
     {"expected a comment or whitespace",
-     "one key per line; text with spaces or dashes is quoted"},
+     "write one key per line, and quote text that has spaces or dashes"},
     {"expected keys, tables", "begin the line with a key, a [header] or a #"},
-    {"leading zeroes", "take the leading zeros out, or quote the value"},
+    {"leading zeroes", "remove the leading zeros, or quote the value"},
     {"control characters other than TAB",
-     "take the invisible character out of the line"},
+     "remove the control character from the line"},
 };
 
 }  // namespace
@@ -154,8 +154,9 @@ void ExplainSyntax(Slice text, SyntaxError* error) {
                     absl::StrContains(error->message, "expected 'nan'") ||
                     absl::StrContains(error->message, "expected 'inf'");
   if (number && IsQuantity(token.text)) {
-    error->help = absl::StrCat("durations, sizes and shares are quoted: \"",
-                               token.text, "\"");
+    error->help =
+        absl::StrCat("durations, sizes and percentages must be quoted: \"",
+                     token.text, "\"");
   } else if (word && !token.text.empty() && IsLetter(token.text[0])) {
     error->help = BareWordHelp(token.text);
   }
@@ -171,9 +172,7 @@ void ExplainSyntax(Slice text, SyntaxError* error) {
       return;
     }
   }
-  error->help =
-      "the file is TOML 1.0 (toml.io); everything before this place was "
-      "understood";
+  error->help = "the file must be valid TOML 1.0; see toml.io";
 }
 
 }  // namespace wringer::settings

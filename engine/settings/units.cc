@@ -54,7 +54,7 @@ const DimensionInfo& InfoOf(Dimension dimension) {
   static constexpr std::array<DimensionInfo, 5> kInfo = {{
       {"a duration", "\"30s\"", "ns, us, ms, s, min, h", kDurations},
       {"a size", "\"4KiB\"", "B, KiB, MiB, GiB", kSizes},
-      {"a share", "\"0.1%\"", "%, ppm", kShares},
+      {"a percentage", "\"0.1%\"", "%, ppm", kShares},
       {"a rate error", "\"80ppm\"", "ppm", kRateErrors},
       {"a bandwidth", "\"1Gbit/s\"",
        "bit/s, kbit/s, Mbit/s, Gbit/s, B/s, KiB/s, MiB/s, GiB/s", kBandwidths},
@@ -166,8 +166,7 @@ InputError UnknownUnit(const DimensionInfo& info, Slice suffix, Slice number) {
              FindUnit(info, trimmed) != nullptr) {
     help = absl::StrCat("write it without a space: \"", number, trimmed, "\"");
   } else if (const Slice meant = BinaryMeant(info, trimmed); !meant.empty()) {
-    help =
-        absl::StrCat("sizes count in powers of 1024: \"", number, meant, "\"");
+    help = absl::StrCat("sizes use binary units: \"", number, meant, "\"");
   } else if (info.list.data() == kBandwidths && absl::EndsWith(suffix, "bps")) {
     help = absl::StrCat("did you mean \"", number,
                         suffix.substr(0, suffix.size() - 3), "bit/s\"? ", help);
@@ -219,14 +218,14 @@ InputError ParseQuantity(Slice text, Dimension dimension, std::int64_t* value) {
     }
     return {absl::StrCat("\"", text, "\" is not a whole number of ",
                          info.list[0].suffix),
-            absl::StrCat("the finest step is \"1", info.list[0].suffix,
-                         "\"; drop some decimals")};
+            absl::StrCat("the resolution is \"1", info.list[0].suffix,
+                         "\"; use fewer decimal places")};
   }
   scaled /= divisor;
   if (scaled > std::numeric_limits<std::int64_t>::max() / 4 ||
       scaled < std::numeric_limits<std::int64_t>::min() / 4) {
     return {absl::StrCat("\"", text, "\" is too large"),
-            "use a smaller number; times reach about 70 years, sizes 2 EiB"};
+            "the limit is about 70 years for durations and 2 EiB for sizes"};
   }
   *value = static_cast<std::int64_t>(scaled);
   return {};
@@ -277,8 +276,8 @@ InputError ParseRange(Slice text, Dimension dimension,
   }
   if (bad.ok() && range->low > range->high) {
     return {
-        absl::StrCat("the range \"", text, "\" begins above its end"),
-        absl::StrCat("write the smaller end first: \"",
+        absl::StrCat("invalid range \"", text, "\": min is greater than max"),
+        absl::StrCat("write the smaller value first: \"",
                      FormatRange({range->high, range->low}, dimension), "\"")};
   }
   return bad;

@@ -93,7 +93,8 @@ std::string Futile(const Table& table, const Command& command) {
     case Command::Kind::kMerge:
       break;
   }
-  if (&row == &table.rows().front()) return "no shard is before the first one";
+  if (&row == &table.rows().front())
+    return "the first shard has no previous shard";
   const Row& before = *(&row - 1);
   return before.group == row.group
              ? ""
@@ -307,7 +308,7 @@ absl::StatusOr<bool> DirectoryRead::OnAnswer(
     const txn::MultiReadResult& answer) {
   if (part_ != Part::kRows) {
     if (answer.items.size() != 1) {
-      return absl::DataLossError("the directory did not answer");
+      return absl::DataLossError("no response from the directory");
     }
     const OpId tag = answer.items.front().tag;
     const OpId known =
@@ -340,7 +341,7 @@ absl::StatusOr<bool> DirectoryRead::OnAnswer(
 
 absl::Status DirectoryRead::TakeRow(const txn::ReadItem& item) {
   const absl::Status damaged = absl::DataLossError(
-      absl::StrCat("the directory has a damaged entry, ", item.key));
+      absl::StrCat("the directory has a corrupt entry, ", item.key));
   if (item.key == kHeadKey) {
     next_->version_ = item.tag;
     return DecodeHead(item.value, &next_->last_epoch_, &next_->paused_,

@@ -48,7 +48,7 @@ class Journal::Replayer : public wal::RecordSink {
     const std::string what = absl::StrCat(
         "journal LSN ", damage.begin.value(), " to ", damage.end.value(),
         damage.kind == wal::DamageKind::kMissing ? " is missing"
-                                                 : " is damaged");
+                                                 : " is corrupt");
     ranges_.push_back(what);
     Damage(what);
   }

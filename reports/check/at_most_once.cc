@@ -15,7 +15,7 @@ class AtMostOnceChecker {
  public:
   explicit AtMostOnceChecker(const HistoryIndex& index)
       : index_(index), history_(index.history()) {
-    result_.name = "each request at most once";
+    result_.name = "at-most-once execution";
     result_.id = "at-most-once";
     result_.method = "versions that came back";
   }
@@ -27,16 +27,16 @@ class AtMostOnceChecker {
     if (result_.coverage > 0) {
       for (const KeyId key : index_.keys()) Key(key);
     }
-    result_.summary = absl::StrCat(result_.coverage, " retried writes");
+    result_.summary = CountOf(result_.coverage, "retried write");
     if (!result_.holds()) {
-      result_.summary = absl::StrCat(result_.violations, " of ",
-                                     result_.coverage, " retried writes");
+      result_.summary =
+          absl::StrCat(result_.violations, " of ",
+                       CountOf(result_.coverage, "retried write"));
     }
     if (result_.coverage == 0) {
-      SetUntested("no client sent a write twice", &result_);
+      SetUntested("no write was retried", &result_);
     } else if (!tested_) {
-      SetUntested("no key was read after a write that was tried twice",
-                  &result_);
+      SetUntested("no key was read after a retried write", &result_);
     }
     Finish(&result_);
     return std::move(result_);
@@ -132,17 +132,18 @@ class AtMostOnceChecker {
                 int{write.attempts}, " times; it was ",
                 OutcomeText(history_, write), ".");
     finding.Say(ClientText(newer), "'s ", ActionText(history_, newer),
-                " came after it, and was seen at ",
+                " overwrote it and was observed at ",
                 MomentText(history_.op(seen_by).return_ns), ".");
     finding.Say(late == kNoOp
-                    ? absl::StrCat("Yet at the end the store holds ",
+                    ? absl::StrCat("However, the final state has ",
                                    VersionText(write.op_id), " again.")
-                    : absl::StrCat("Yet at ",
+                    : absl::StrCat("However, at ",
                                    MomentText(history_.op(late).return_ns),
-                                   " the store, further on in its log, held ",
+                                   ", at a later log position, the key had ",
                                    VersionText(write.op_id), " again."));
     finding.Say(
-        "Rule broken: one request takes effect once, however often sent.");
+        "Violated property: a request takes effect at most once, even if it is "
+        "retried.");
     return finding;
   }
 

@@ -17,6 +17,7 @@
 #include "reports/check/search/register_model.h"
 #include "reports/check/search/shrink.h"
 #include "reports/check/search/txn_model.h"
+#include "reports/history/describe.h"
 #include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 
@@ -180,10 +181,10 @@ class SearchStory {
     }
     switch (failure.refutation) {
       case Refutation::kNeverMade:
-        finding_.Say("It started as ", StatesText(model_, shrunk_.initial),
-                     ", and nothing called before line ", Failed().ret_line,
-                     " can have led to what ", Text(failure.failed_source),
-                     " saw.");
+        finding_.Say(
+            "The initial state was ", StatesText(model_, shrunk_.initial),
+            ", and no operation called before line ", Failed().ret_line,
+            " can explain the result of ", Text(failure.failed_source), ".");
         break;
       case Refutation::kOvertaken:
         Overtaken(failure.proof);
@@ -217,39 +218,48 @@ class SearchStory {
     const std::string old = model_.StateText(model_.Needs(ActionOf(proof[0])));
     const std::string newer =
         model_.StateText(model_.Makes(ActionOf(proof[1])));
-    if (proof.size() > 2) {
-      finding_.Say(Text(proof[2]), " was the last that made it ", old, ".");
-    } else {
-      finding_.Say("It was ", old,
-                   " at the start, and nothing made it so again.");
+    if (history_.model == ForeignModel::kMutex) {
+      const bool acquires = Failed().kind == ForeignKind::kAcquire;
+      finding_.Say(Text(proof[1]), " completed before line ",
+                   Failed().call_line, ", and the lock was not ",
+                   acquires ? "released" : "acquired", " afterwards.");
+      finding_.Say("So ", Text(proof[0]),
+                   " should not have succeeded: the lock was ", newer, ".");
+      return;
     }
-    finding_.Say(Text(proof[1]),
-                 " replaced that, and was answered before line ",
+    if (proof.size() > 2) {
+      finding_.Say(Text(proof[2]),
+                   " was the last operation to set the state to ", old, ".");
+    } else {
+      finding_.Say("The initial state was ", old,
+                   ", and no operation restored it.");
+    }
+    finding_.Say(Text(proof[1]), " overwrote it and completed before line ",
                  Failed().call_line, ".");
     finding_.Say("So ", Text(proof[0]), " should have seen ", newer,
-                 " or something newer.");
+                 " or a newer value.");
   }
 
   void Missing(const std::vector<std::uint32_t>& proof) {
-    finding_.Say(Text(proof[1]), " was answered before line ",
-                 Failed().call_line,
-                 ", and nothing can have replaced it since.");
+    finding_.Say(Text(proof[1]), " completed before line ", Failed().call_line,
+                 ", and no operation can have overwritten it since.");
     finding_.Say("So ", Text(proof[0]), " should have seen it.");
   }
 
   void Searched() {
-    finding_.Say("Before ", shrunk_.ops.size() == 1 ? "it" : "these",
-                 " the state was ", StatesText(model_, shrunk_.initial),
-                 shrunk_.past_cut ? ", whatever order came before." : ".");
+    finding_.Say(
+        "Before ",
+        shrunk_.ops.size() == 1 ? "this operation" : "these operations",
+        ", the state was ", StatesText(model_, shrunk_.initial),
+        shrunk_.past_cut ? " in every order of the earlier operations." : ".");
     if (!shrunk_.failure.states.empty()) {
-      finding_.Say("Just before the response of line ", Failed().ret_line,
-                   " it could only be ",
+      finding_.Say("Just before the response at line ", Failed().ret_line,
+                   ", the state could only be ",
                    StatesText(model_, shrunk_.failure.states), ".");
     }
     finding_.Say(
         Text(shrunk_.failure.failed_source),
-        " fits none of these, whatever order the operations pending then are "
-        "given.");
+        " is inconsistent with that in every order of the pending operations.");
   }
 
   const ForeignHistory& history_;
@@ -301,7 +311,7 @@ void BlameFailedWrite(const ForeignHistory& history, Finding* finding) {
     finding->Say(
         "Either the database kept a write that it had refused, or the client "
         "recorded an unknown outcome as :fail. A timeout must be :info.");
-    finding->Say("Rule broken: an operation that failed has no effect.");
+    finding->Say("Violated property: a failed operation has no effect.");
     return;
   }
 }
@@ -341,7 +351,7 @@ class ForeignChecker {
     result_.summary =
         absl::StrCat(ForeignModelName(history_.model), ", ", parts.size(),
                      parts.size() == 1 ? " key, " : " keys, ",
-                     history_.ops.size(), " operations");
+                     CountOf(history_.ops.size(), "operation"));
     LookForTest(parts);
     Finish(&result_);
     return std::move(result_);
@@ -502,11 +512,11 @@ CheckResult CheckForeign(const ForeignHistory& history,
     other.status = CheckStatus::kInconclusive;
     other.notes.emplace(other.notes.begin(),
                         "the history is invalid if the registers started as "
-                        "nil; give --initial 0 or --initial nil");
+                        "nil; pass --initial 0 or --initial nil");
   } else {
     other.notes.push_back(
         "this assumes that the registers started as 0; if they started as nil, "
-        "the history is invalid even earlier");
+        "the history fails even earlier");
   }
   return other;
 }
@@ -543,14 +553,16 @@ void NoteLeftOut(const ForeignHistory& history, CheckResult* result) {
   const auto add = [&parts](std::size_t count, Slice what) {
     if (count > 0) parts.push_back(absl::StrCat(count, " ", what));
   };
-  add(left.failed, "failed without effect");
-  add(left.unanswered, "reads without a response");
+  add(left.failed, "failed");
+  add(left.unanswered, left.unanswered == 1 ? "read without a response"
+                                            : "reads without a response");
   add(left.nil_reads,
-      "reads of nil, which may stand for anything (--nil-reads absent judges "
-      "them)");
+      absl::StrCat(
+          left.nil_reads == 1 ? "read" : "reads",
+          " of nil, which may mean any value (check with --nil-reads absent)"));
   if (parts.empty()) return;
-  result->notes.push_back(absl::StrCat(
-      "not checked, because they prove nothing: ", absl::StrJoin(parts, ", ")));
+  result->notes.push_back(
+      absl::StrCat("operations not checked: ", absl::StrJoin(parts, ", ")));
 }
 
 // Returns the values, other than the assumed one, that the registers of `part`

@@ -87,8 +87,8 @@ void JoinDoubtfulLosses(const HistoryIndex& index,
                      ? "lost-ack"
                      : "dirty-read";
       reason =
-          "No client saw this write again, and the history proves that other "
-          "writes were lost.";
+          "No client saw this write again, and other writes are known to be "
+          "lost.";
     }
   }
 }

@@ -72,7 +72,7 @@ struct Finding {
   // The faults that were active while the operations ran, as indexes into
   // History::faults.
   std::vector<std::uint32_t> faults{};
-  // Sentences in plain words; the last one names the rule broken.
+  // Sentences in plain words; the last one names the violated property.
   std::vector<std::string> explanation{};
   // Index in `explanation` of the sentence that gives the cause; 0 if none.
   std::size_t reason = 0;
@@ -102,8 +102,8 @@ struct Finding {
 };
 
 inline constexpr char kLinearizableRule[] =
-    "Rule broken: every operation takes effect at one moment between its call "
-    "and its response (linearizability).";
+    "Violated property: linearizability (every operation takes effect "
+    "atomically between its call and its response).";
 
 struct LevelResult {
   std::string name{};  // "snapshot isolation"

@@ -18,7 +18,7 @@ std::string Held(const History& history, const FinalReplica& replica,
                  const FinalEntry* entry) {
   return absl::StrCat(
       history.name(replica.node), " holds ",
-      entry == nullptr || !entry->found ? "nothing" : VersionText(entry->tag));
+      entry == nullptr || !entry->found ? "no value" : VersionText(entry->tag));
 }
 
 class ConvergenceChecker {
@@ -94,16 +94,17 @@ class ConvergenceChecker {
     }
     Complete(history_, &finding);
     finding.at_ns = final_.healed_ns;
-    finding.Say("At the end ", Held(history_, first, entry), " of ",
+    finding.Say("At the end, ", Held(history_, first, entry), " for ",
                 finding.key_text, ", but ", Held(history_, other, theirs), ".");
     for (const OpIndex op : finding.ops) {
       const Operation& write = history_.op(op);
-      finding.Say(VersionText(write.op_id), " is from ", ClientText(write),
-                  "'s ", ActionText(history_, write), " at ",
+      finding.Say(VersionText(write.op_id), " was written by ",
+                  ClientText(write), "'s ", ActionText(history_, write), " at ",
                   MomentText(write.call_ns), ", ", OutcomeText(history_, write),
                   ".");
     }
-    finding.Say("Rule broken: when all faults are over, replicas agree.");
+    finding.Say(
+        "Violated property: replicas converge after all faults have ended.");
     result_.Add(std::move(finding));
   }
 
@@ -115,13 +116,13 @@ class ConvergenceChecker {
     }
     Finding finding{.kind = "late-convergence", .at_ns = final_.healed_ns};
     finding.faults = LastFaults();
-    finding.Say("The load and all faults were over at ",
+    finding.Say("The load and all faults ended at ",
                 MomentText(final_.healed_ns), "; ",
-                never ? "the replicas were not seen to agree"
-                      : absl::StrCat("the replicas agreed at ",
+                never ? "convergence was not observed"
+                      : absl::StrCat("the replicas converged at ",
                                      MomentText(final_.converged_ns)),
                 ".");
-    finding.Say("Rule broken: they agree within ",
+    finding.Say("Violated property: replicas converge within ",
                 DurationText(final_.limit_ns), ".");
     result_.Add(std::move(finding));
   }
@@ -144,11 +145,12 @@ class ConvergenceChecker {
 
   void Summary() {
     if (!result_.holds()) {
-      result_.summary = absl::StrCat(result_.violations, " of ",
-                                     result_.coverage, " keys differ");
+      result_.summary = absl::StrCat(
+          result_.violations, " of ", CountOf(result_.coverage, "key"),
+          result_.violations == 1 ? " differs" : " differ");
       if (result_.findings[0].kind == "late-convergence") {
         result_.summary = final_.converged_ns == kNeverNs
-                              ? "the replicas were not seen to agree"
+                              ? "convergence was not observed"
                               : absl::StrCat(DurationText(final_.converged_ns -
                                                           final_.healed_ns),
                                              " after the load ended");

@@ -101,9 +101,10 @@ class Explainer {
           made.key == op.key
               ? absl::StrCat("was reported as ", OutcomeText(history_, made))
               : "wrote another key",
-          ". So it must not have written ", Key(), ".");
+          ", so it cannot have written ", Key(), ".");
     }
-    finding_.Say("Rule broken: clients see only versions that were written.");
+    finding_.Say(
+        "Violated property: clients see only versions that were written.");
   }
 
   void WrongValue(const Conflict& conflict) {
@@ -113,13 +114,13 @@ class Explainer {
     Show(conflict.a_late);
     const Operation& op = history_.op(conflict.a_late);
     Tell(conflict.a_late);
+    finding_.Say("The response carries the tag of ",
+                 VersionText(op.observed_tag), ", but ",
+                 op.found ? absl::StrCat("a different value (digest ",
+                                         absl::Hex(op.observed_digest), ").")
+                          : "no value.");
     finding_.Say(
-        "The response carries the tag of ", VersionText(op.observed_tag),
-        " but ", op.found ? "other bytes" : "no value", " (",
-        op.found ? absl::StrCat("digest ", absl::Hex(op.observed_digest))
-                 : "not found",
-        ") than that operation wrote.");
-    finding_.Say("Rule broken: a read returns the value that was written.");
+        "Violated property: a read returns the value that was written.");
   }
 
   void FutureRead(const Conflict& conflict) {
@@ -128,9 +129,10 @@ class Explainer {
     Show(conflict.a_late);
     Show(conflict.a_write);
     Tell(conflict.a_late);
-    finding_.Say("But only later ", Called(conflict.a_write), ".");
+    finding_.Say("But ", Called(conflict.a_write), ", after that response.");
     finding_.Say(
-        "Rule broken: no client sees a value before its write was called.");
+        "Violated property: no client sees a value before its write was "
+        "called.");
   }
 
   void WrongRefusal(const Conflict& conflict) {
@@ -139,10 +141,10 @@ class Explainer {
     Show(conflict.a_late);
     Show(conflict.a_write);
     Tell(conflict.a_late);
+    finding_.Say("It was refused, although the key had the expected version.");
     finding_.Say(
-        "It was refused, although it saw the very version it expected.");
-    finding_.Say(
-        "Rule broken: a compare-and-set succeeds on the version it expects.");
+        "Violated property: a compare-and-set succeeds if the key has the "
+        "expected version.");
   }
 
   void LostUpdate(const Conflict& conflict) {
@@ -157,7 +159,8 @@ class Explainer {
                  VersionText(history_.op(conflict.a_late).expected_tag),
                  ", which was written only once: one update was lost.");
     finding_.Say(
-        "Rule broken: a version is replaced by at most one compare-and-set.");
+        "Violated property: a version is replaced by at most one "
+        "compare-and-set.");
   }
 
   void CasCycle(const Conflict& conflict) {
@@ -167,8 +170,8 @@ class Explainer {
     Show(conflict.a_late);
     Tell(conflict.a_late);
     finding_.Say(
-        "The compare-and-sets that lead to the version it replaced start from "
-        "its own result.");
+        "The version that it replaced derives from its own result, through a "
+        "cycle of compare-and-sets.");
     finding_.Say(kLinearizableRule);
   }
 
@@ -269,24 +272,24 @@ class Explainer {
     } else {
       Tell(c.a_first);
     }
-    Tell(c.b_late, "After that ");
+    Tell(c.b_late, "Then ");
     if (c.b_first != c.b_late) {
       Tell(c.b_first);
     }
     Tell(c.a_late, "Later, ");
     const Tag a = Version(c.a_late);
     const Tag b = Version(c.b_late);
-    finding_.Say(a == kInitialTag
-                     ? "A key that was written always has a value, or the "
-                       "tombstone of a delete"
-                     : absl::StrCat(VersionText(a), " was written once"),
-                 a == kInitialTag ? "; so " : " and cannot come back; so ",
-                 VersionText(b), ", in between, should have been seen.");
+    finding_.Say("That operation should have seen ", VersionText(b),
+                 " or a newer version, because ",
+                 a == kInitialTag
+                     ? "a key cannot revert to its unwritten state."
+                     : absl::StrCat(VersionText(a), " had been overwritten."));
   }
 
   void TellChain(const Conflict& c) {
-    finding_.Say("Compare-and-sets lead from ", VersionText(Version(c.a_late)),
-                 " on to ", VersionText(Version(c.b_first)),
+    finding_.Say("A chain of compare-and-sets leads from ",
+                 VersionText(Version(c.a_late)), " to ",
+                 VersionText(Version(c.b_first)),
                  ", so the former was replaced before the latter was written.");
     Tell(c.b_first);
     Tell(c.a_late, "Later, ");

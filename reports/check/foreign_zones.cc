@@ -29,24 +29,25 @@ class ZoneStory {
     finding_.kind = "non-linearizable";
     switch (conflict.kind) {
       case ConflictKind::kNeverWritten:
-        finding_.Say(Text(conflict.a_late), " needs ", Seen(conflict.a_late),
+        finding_.Say(Text(conflict.a_late), " requires ", Seen(conflict.a_late),
                      ", which was never written; the register started as ",
                      Value(history_.initial), ".");
         break;
       case ConflictKind::kFutureRead:
-        finding_.Say(Text(conflict.a_late), " was answered before ",
+        finding_.Say(Text(conflict.a_late), " completed before ",
                      Text(conflict.a_write),
-                     " was called, the only operation that wrote this value.");
+                     " was called, and no other operation wrote this value.");
         break;
       case ConflictKind::kLostUpdate:
         finding_.Say(Text(conflict.b_late), " and ", Text(conflict.a_late),
                      " both replaced ", Seen(conflict.a_late),
-                     ", which was there only once.");
+                     ", which the register held only once.");
         Show(conflict.a_write);
         break;
       case ConflictKind::kCasCycle:
-        finding_.Say(Text(conflict.a_late), " and ", Text(conflict.a_write),
-                     " each need the value that the other one wrote: a cycle.");
+        finding_.Say(
+            Text(conflict.a_late), " and ", Text(conflict.a_write),
+            " form a cycle: each requires the value that the other wrote.");
         break;
       // kWrongRefusal needs a compare-and-set that failed. It cannot occur
       // here, because Check does not run the zone test on a key that has one.
@@ -100,14 +101,14 @@ class ZoneStory {
     if (c.a_write == kNoOp) {
       finding_.Say("The register started as ", Value(history_.initial), ".");
     } else {
-      finding_.Say(Text(c.a_write), " was the only one to write ",
+      finding_.Say(Text(c.a_write), " was the only operation that wrote ",
                    Value(read.value), ".");
     }
     finding_.Say(Text(c.b_write),
-                 " was called after that, and answered before line ",
-                 read.call_line, ".");
+                 c.a_write == kNoOp ? "" : " was called after that write and",
+                 " completed before line ", read.call_line, ".");
     finding_.Say("So ", Text(c.a_late), " should have seen ",
-                 Value(newer.value), " or something newer.");
+                 Value(newer.value), " or a newer value.");
     return true;
   }
 
@@ -123,14 +124,15 @@ class ZoneStory {
       finding_.Say("The register started as ", a, ", so ", a, " came before ",
                    b, ".");
     } else if (c.b_late != kNoOp) {
-      finding_.Say(Text(c.a_first), " was answered before ", Text(c.b_late),
+      finding_.Say(Text(c.a_first), " completed before ", Text(c.b_late),
                    " was called, so ", a, " came before ", b, ".");
     }
     if (c.b_first != kNoOp && c.a_late != kNoOp) {
-      finding_.Say(Text(c.b_first), " was answered before ", Text(c.a_late),
+      finding_.Say(Text(c.b_first), " completed before ", Text(c.a_late),
                    " was called, so ", b, " came before ", a, ".");
     }
-    finding_.Say("Each was written only once, so both cannot be.");
+    finding_.Say(
+        "This is a contradiction, because each value was written only once.");
   }
 
   const ForeignHistory& history_;

@@ -109,19 +109,20 @@ Finding Explain(const HistoryIndex& index, KeyId key,
   finding.proof_op = failed;
   for (const SearchOp& shown : shrunk.ops) finding.ops.push_back(shown.source);
   Complete(history, &finding);
-  finding.Say(
-      shrunk.past_cut ? "Whatever order the earlier operations are given, "
-                      : "At the beginning ",
-      finding.key_text, " held ", StatesText(model, shrunk.initial), ".");
+  finding.Say(shrunk.past_cut ? "In every order of the earlier operations, "
+                              : "Initially, ",
+              finding.key_text, " held ", StatesText(model, shrunk.initial),
+              ".");
   const std::string answer =
       absl::StrCat("When ", ClientText(op), "'s ", ActionText(history, op),
-                   " was answered at ", MomentText(op.return_ns), ", ");
+                   " completed at ", MomentText(op.return_ns), ", ");
   finding.Say(
       shrunk.failure.refutation == Refutation::kNeverMade
-          ? absl::StrCat(answer, "nothing can have led to what it saw.")
+          ? absl::StrCat(answer, "no operation could have produced its result.")
       : shrunk.failure.refutation == Refutation::kOvertaken
-          ? absl::StrCat(answer, "what it saw had been replaced permanently.")
-          : absl::StrCat(answer, "it could only hold ",
+          ? absl::StrCat(answer,
+                         "the value that it saw had already been overwritten.")
+          : absl::StrCat(answer, "the key could only hold ",
                          StatesText(model, shrunk.failure.states), "."));
   finding.Say(kLinearizableRule);
   return finding;

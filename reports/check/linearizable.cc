@@ -85,7 +85,8 @@ class LinearizableChecker {
                      " in one transaction (MULTI)."),
         absl::StrCat("The read did not see the write: it was ",
                      OutcomeText(history, read), "."),
-        "Rule broken: each command of a transaction sees those before it."};
+        "Violated property: each command in a transaction sees the effects of "
+        "earlier commands."};
     return finding;
   }
 
@@ -147,7 +148,9 @@ class LinearizableChecker {
     return absl::StrCat(any_read_
                             ? "no key was both written and read, except by "
                             : "nothing was read, except by ",
-                        LeftOutText(), ", which guarantee no order");
+                        LeftOutText(),
+                        result_.left_out == 1 ? ", which is not checked"
+                                              : ", which are not checked");
   }
 
   void BySearch(KeyId key, OpSpan ops) {
@@ -179,20 +182,19 @@ class LinearizableChecker {
 
   void Note() {
     if (wrong_claims_ == 0) return;
-    result_.notes.push_back(
-        absl::StrCat("the order that the store reports is not a legal one on ",
-                     wrong_claims_, wrong_claims_ == 1 ? " key" : " keys",
-                     ", first ", first_wrong_claim_,
-                     "; another order is legal, so clients cannot notice it"));
+    result_.notes.push_back(absl::StrCat(
+        "the order that the database reports is invalid for ", wrong_claims_,
+        wrong_claims_ == 1 ? " key" : " keys", ", first ", first_wrong_claim_,
+        "; another order is valid, so clients cannot observe this"));
   }
 
   void Summary() {
     const std::size_t keys = index_.keys().size();
     result_.summary = absl::StrCat(keys, keys == 1 ? " key" : " keys");
     if (result_.left_out > 0) {
-      result_.summary =
-          absl::StrCat("writes and strong reads of ", result_.summary, "; ",
-                       LeftOutText(), " guarantee no order");
+      result_.summary = absl::StrCat(
+          "writes and strong reads of ", result_.summary, "; ", LeftOutText(),
+          result_.left_out == 1 ? " was not checked" : " were not checked");
     }
     if (!result_.findings.empty()) {
       const auto first = absl::c_min_element(

@@ -51,8 +51,9 @@ class LostAckChecker {
     result_.coverage = acked_count_;
     result_.summary = VerifiedText(result_);
     if (!result_.holds()) {
-      result_.summary = absl::StrCat(result_.violations, " of ", acked_count_,
-                                     " acknowledged writes");
+      result_.summary =
+          absl::StrCat(result_.violations, " of ",
+                       CountOf(acked_count_, "acknowledged write"));
     } else if (acked_count_ == 0) {
       SetUntested(history_.transactions().empty()
                       ? "nothing was acknowledged"
@@ -336,7 +337,8 @@ class LostAckChecker {
       }
     }
     finding.Say(
-        "Rule broken: an acknowledged write stays until it is overwritten.");
+        "Violated property: an acknowledged write persists until it is "
+        "overwritten.");
     return finding;
   }
 
@@ -345,8 +347,8 @@ class LostAckChecker {
       const FinalEntry* entry = FinalOf(write.key);
       const bool empty = entry == nullptr || !entry->found;
       return absl::StrCat(
-          "At the end ", history_.name(authority_->node),
-          empty ? " holds no value of " : " holds an older version of ",
+          "At the end, ", history_.name(authority_->node),
+          empty ? " holds no value for " : " holds an older version of ",
           KeyText(history_, write.key),
           empty ? "." : ", written before that call.");
     }
@@ -357,13 +359,13 @@ class LostAckChecker {
     if (op.Observes()) {
       const bool older = op.found || write.kind == OpKind::kDelete;
       return absl::StrCat(
-          "Later ", what,
+          "Later, ", what,
           older ? ", saw an older version; " : ", found no value; ",
           VersionText(write.op_id), " was never seen again.");
     }
     const bool cas = op.kind == OpKind::kCas && op.call_seq > write.return_seq;
     if (cas)
-      return absl::StrCat("Later ", what, ", replaced an older version.");
+      return absl::StrCat("Later, ", what, ", replaced an older version.");
     return absl::StrCat("But ", what, ", was given the same log index, ",
                         op.place.entry(), ", in term ", op.place.term,
                         " instead of ", write.place.term, ".");
@@ -402,8 +404,9 @@ class LostAckChecker {
 }  // namespace
 
 std::string VerifiedText(const CheckResult& check) {
-  return absl::StrCat(check.verified, " of ", check.coverage,
-                      " acknowledged writes verified");
+  return absl::StrCat(check.verified, " of ",
+                      CountOf(check.coverage, "acknowledged write"),
+                      " verified");
 }
 
 CheckResult CheckLostAcks(const HistoryIndex& index, bool may_stay_apart,

@@ -42,14 +42,14 @@ class PhantomChecker {
       }
     }
     result_.steps = result_.coverage;
-    result_.summary = absl::StrCat(result_.coverage, " values checked");
+    result_.summary = CountOf(result_.coverage, "value") + " checked";
     if (!result_.holds()) {
-      absl::StrAppend(&result_.summary, ", ", result_.violations,
-                      " of them phantoms");
+      absl::StrAppend(&result_.summary, ", ",
+                      CountOf(result_.violations, "phantom"));
     }
     if (undone_ > 0) {
       absl::StrAppend(&result_.summary, ", ", undone_,
-                      " of operations refused in the end");
+                      " from operations that later failed");
     }
     if (!tested_)
       SetUntested(history_.transactions().empty()
@@ -114,12 +114,14 @@ class PhantomChecker {
     if (finding.victim_op != kNoOp) finding.ops.push_back(finding.victim_op);
     Complete(history_, &finding);
     finding.at_ns = history_.final_state().healed_ns;
-    finding.Say("At the end ", history_.name(replica.node), " holds ",
+    finding.Say("At the end, ", history_.name(replica.node), " holds ",
                 VersionText(entry.tag), " of ", finding.key_text, ".");
     finding.Say(
-        made ? "Its bytes are not those that were written."
-             : "No operation that can have taken effect wrote it to this key.");
-    finding.Say("Rule broken: a replica holds only what was written.");
+        made
+            ? "The value differs from the one that was written."
+            : "No successful or indeterminate operation wrote it to this key.");
+    finding.Say(
+        "Violated property: a replica holds only values that were written.");
     result_.AddOfMany(std::move(finding));
   }
 

@@ -23,7 +23,8 @@ namespace {
 
 constexpr std::uint64_t kForEver = std::numeric_limits<std::uint64_t>::max();
 constexpr char kFreshRule[] =
-    "Rule broken: a scan sees every write that was acknowledged before it "
+    "Violated property: a scan sees every write that was acknowledged before "
+    "it "
     "began.";
 
 // One version of a key, in the order of the log.
@@ -64,7 +65,7 @@ class ScanChecker {
         history_(index.history()),
         keys_(history_),
         only_claimed_(only_claimed) {
-    result_.name = "scans see one point in time";
+    result_.name = "consistent scans";
     result_.id = "scans";
     result_.method = "log order";
   }
@@ -76,14 +77,14 @@ class ScanChecker {
       ++result_.coverage;
       Judge(scan);
     }
-    result_.summary =
-        absl::StrCat(result_.coverage, " scans of ", rows_, " keys");
+    result_.summary = absl::StrCat(CountOf(result_.coverage, "scan"), " of ",
+                                   CountOf(rows_, "key"));
     if (result_.violations > 0) {
-      result_.summary =
-          absl::StrCat(result_.violations, " of ", result_.coverage, " scans");
+      result_.summary = absl::StrCat(result_.violations, " of ",
+                                     CountOf(result_.coverage, "scan"));
     }
     if (result_.coverage == 0) {
-      SetUntested("no scan was answered", &result_);
+      SetUntested("no scan succeeded", &result_);
     } else if (!tested_) {
       SetUntested("no scanned key was written", &result_);
     }
@@ -154,12 +155,12 @@ class ScanChecker {
     const ScanRequest& request = *scan.request;
     const std::uint64_t rows = scan.rows.size() + scan.other_rows;
     if (rows > request.limit) {
-      return AddMalformed(
-          scan, absl::StrCat("returned ", rows, " rows, but its limit is ",
-                             request.limit));
+      return AddMalformed(scan,
+                          absl::StrCat("returned ", CountOf(rows, "row"),
+                                       ", but its limit is ", request.limit));
     }
     if (rows == 0 && scan.has_cursor) {
-      return AddMalformed(scan, "returned a cursor, but no row");
+      return AddMalformed(scan, "returned a cursor but no rows");
     }
     std::optional<Slice> last;
     for (const ScanRow& row : scan.rows) {
@@ -213,7 +214,7 @@ class ScanChecker {
           if (!in && !out) {
             return AddAbout(scan, {.kind = "stale-scan"},
                             absl::StrCat("counted ", KeyText(history_, key),
-                                         " in an old state"),
+                                         " in a stale state"),
                             kFreshRule);
           }
           least += out ? 0 : 1;
@@ -226,12 +227,12 @@ class ScanChecker {
     if (least <= *scan.count && *scan.count <= most) return;
     const bool low = *scan.count < least;
     AddAbout(scan, {.kind = "wrong-count"},
-             absl::StrCat("counted ", *scan.count, " keys, but at ",
+             absl::StrCat("counted ", CountOf(*scan.count, "key"), ", but at ",
                           low ? "least " : "most ", low ? least : most,
                           " matched in the states that it read. The count ",
-                          low ? "left keys out"
-                              : "has keys twice, or keys that do not match"),
-             "Rule broken: a count includes each matching key once.");
+                          low ? "omits keys"
+                              : "includes duplicate or non-matching keys"),
+             "Violated property: a count includes each matching key once.");
   }
 
   // True if a scan of the state after entry `at` may have counted the key. If
@@ -395,15 +396,16 @@ class ScanChecker {
     return std::pair(newest, oldest);
   }
 
-  // The version that the scan returned for the key, in words.
-  std::string SeenText(const Scan& scan, KeyId key) const {
+  // What the scan returned for the key: "has v4 of a" followed by
+  // `if_returned`, or "omits a" followed by `if_omitted`.
+  std::string SeenText(const Scan& scan, KeyId key, Slice if_returned = "",
+                       Slice if_omitted = "") const {
     for (const ScanRow& row : scan.rows) {
       if (row.key != key) continue;
-      return absl::StrCat(VersionText(row.tag), " of ", KeyText(history_, key));
+      return absl::StrCat("has ", VersionText(row.tag), " of ",
+                          KeyText(history_, key), if_returned);
     }
-    return absl::StrCat("no ", history_.name(scan.color),
-                        scan.color == 0 ? "" : " ", "value of ",
-                        KeyText(history_, key));
+    return absl::StrCat("omits ", KeyText(history_, key), if_omitted);
   }
 
   // Adds the write of the version that the scan returned, and the write that
@@ -439,20 +441,35 @@ class ScanChecker {
     finding.Say(CallerOf(scan), " returned ", scan.rows.size(),
                 scan.rows.size() == 1 ? " key at " : " keys at ",
                 MomentText(scan.return_ns), "; ", history_.name(part.node),
-                " says that it read entry ", part.at, " of its log.");
+                " reports that it read at log entry ", part.at, ".");
+    const std::string subject =
+        scan.color == 0
+            ? std::string("The result ")
+            : absl::StrCat("The result (filter: ", history_.name(scan.color),
+                           ") ");
     if (pair) {
-      finding.Say("It has ", SeenText(scan, pair->first->key), ", which entry ",
-                  pair->first->spans[0].from, " wrote, and ",
-                  SeenText(scan, pair->second->key),
-                  ", which was replaced after entry ",
-                  pair->second->spans[0].to, ".");
+      const std::uint64_t from = pair->first->spans[0].from;
+      const std::uint64_t to = pair->second->spans[0].to;
+      finding.Say(
+          subject,
+          SeenText(
+              scan, pair->first->key,
+              absl::StrCat(", which entry ", from, " wrote"),
+              absl::StrCat(", which is correct only from entry ", from, " on")),
+          ", but it ",
+          SeenText(scan, pair->second->key,
+                   absl::StrCat(", which was replaced after entry ", to),
+                   absl::StrCat(", which is correct only up to entry ", to)),
+          ".");
     } else {
-      finding.Say("It has ", SeenText(scan, bad),
-                  ", which is not from the same time as the other keys.");
+      finding.Say(
+          subject, SeenText(scan, bad),
+          stale ? ". It matches only a state from before the scan began."
+                : ". It does not match the data at any single point in time.");
     }
-    finding.Say(
-        stale ? kFreshRule
-              : "Rule broken: a scan shows each group at one point in time.");
+    finding.Say(stale ? kFreshRule
+                      : "Violated property: a scan shows each group at one "
+                        "point in time.");
     result_.Add(std::move(finding));
   }
 
@@ -475,7 +492,7 @@ class ScanChecker {
   // Always returns false.
   bool AddMalformed(const Scan& scan, Slice what) {
     AddAbout(scan, {.kind = "malformed-scan"}, what,
-             "Rule broken: a scan reads each key of its range once, and "
+             "Violated property: a scan reads each key of its range once, and "
              "returns the matching rows in order, up to its limit.");
     return false;
   }
@@ -487,8 +504,8 @@ class ScanChecker {
     finding.explanation = {
         absl::StrCat(CallerOf(scan), " returned ", VersionText(row.tag), " of ",
                      finding.key_text, "."),
-        "No operation that can have taken effect wrote these bytes to the key.",
-        "Rule broken: a scan returns only values that were written."};
+        "No successful or indeterminate operation wrote this value to the key.",
+        "Violated property: a scan returns only values that were written."};
     result_.Add(std::move(finding));
   }
 

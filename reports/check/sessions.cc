@@ -33,19 +33,21 @@ struct Words {
 };
 
 constexpr std::array<Words, kGuarantees> kWords = {{
-    {"read your writes", "read-your-writes", "read-your-writes",
-     "Rule broken: a session sees its own writes.",
-     "no client read a key after it had written it"},
+    {"read-your-writes", "read-your-writes", "read-your-writes",
+     "Violated property: a session sees its own writes.",
+     "no client read a key after writing it"},
     {"monotonic reads", "monotonic-reads", "non-monotonic-read",
-     "Rule broken: a session never goes back to an older version.",
-     "no client read a key again after it had seen a value"},
+     "Violated property: a session never reads an older version than it has "
+     "already seen.",
+     "no client read a key again after seeing a value"},
     {"monotonic writes", "monotonic-writes", "reordered-writes",
-     "Rule broken: a session's writes are seen in its order.",
-     "no client read a key after it had seen a later write of its writer"},
-    {"writes follow reads", "writes-follow-reads", "reordered-writes",
-     "Rule broken: a session that sees a write also sees what its writer "
+     "Violated property: a session's writes become visible in the order it "
+     "issued them.",
+     "no client read a key after seeing a later write by the key's writer"},
+    {"writes-follow-reads", "writes-follow-reads", "reordered-writes",
+     "Violated property: a session that sees a write also sees what its writer "
      "had seen.",
-     "no client read a key after it had seen a write of another reader of it"},
+     "no client read a key after seeing a write by another reader of that key"},
 }};
 
 // One step of a session on one key: the version it wrote or saw.
@@ -82,10 +84,10 @@ class SessionChecker {
     for (std::size_t g = 0; g < kGuarantees; ++g) {
       CheckResult& result = results_[g];
       const std::uint64_t reads = result.coverage;
-      result.summary = absl::StrCat(reads, " reads");
+      result.summary = CountOf(reads, "read");
       if (!result.findings.empty()) {
-        result.summary =
-            absl::StrCat(result.violations, " of ", reads, " reads");
+        result.summary = absl::StrCat("in ", result.violations, " of ",
+                                      CountOf(reads, "read"));
       }
       if (!tested_[g]) SetUntested(kWords[g].untested, &result);
       result.steps = reads;
@@ -340,12 +342,12 @@ class SessionChecker {
     finding.proof_op = read;
     Tell(step, &finding);
     if (other != kNoOp) {
-      finding.Say(ClientText(op), " had seen a later write of ",
-                  ClientText(history_.op(step.op)), " since.");
+      finding.Say(ClientText(op), " then saw a later write by ",
+                  ClientText(history_.op(step.op)), ".");
     }
-    finding.Say("Yet ", ClientText(op), " called ", ActionText(history_, op),
-                " at ", MomentText(op.call_ns), ", ", OutcomeText(history_, op),
-                ": an older version.");
+    finding.Say("However, ", ClientText(op), " called ",
+                ActionText(history_, op), " at ", MomentText(op.call_ns), ", ",
+                OutcomeText(history_, op), ", and saw an older version.");
     finding.Say(kWords[g].rule);
     result.Add(std::move(finding));
   }
@@ -355,7 +357,7 @@ class SessionChecker {
                     .key = history_.op(step.version).key};
     Tell(step, &finding);
     finding.at_ns = scan.return_ns;
-    finding.Say("Yet the same client called scan ", scan.op_id, " at ",
+    finding.Say("However, the same client called scan ", scan.op_id, " at ",
                 MomentText(scan.call_ns), ", which showed an older state of ",
                 finding.key_text, ".");
     finding.Say(kWords[g].rule);

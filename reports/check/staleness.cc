@@ -157,7 +157,7 @@ Finding ExplainScan(const History& history, const ReadAge& age,
   finding.at_ns = age.scan->return_ns;
   finding.explanation = {
       AnsweredText(history, write),
-      absl::StrCat(DurationText(age.ns), " later client ", age.scan->client,
+      absl::StrCat(DurationText(age.ns), " later, client ", age.scan->client,
                    " called scan ", age.scan->op_id, ", which showed ",
                    finding.key_text, " as it was before that write."),
       rule};
@@ -180,7 +180,7 @@ Finding Explain(const HistoryIndex& index, const ReadAge& age,
   finding.kind = damage.kind;
   Complete(history, &finding);
   finding.Say(AnsweredText(history, write));
-  finding.Say(DurationText(age.ns), " later ", ClientText(read), " called ",
+  finding.Say(DurationText(age.ns), " later, ", ClientText(read), " called ",
               ActionText(history, read), "; it was ",
               OutcomeText(history, read), " at ", MomentText(read.return_ns),
               ".");
@@ -204,14 +204,14 @@ std::string Figures(std::vector<ReadAge> ages) {
   const auto quantile = [&ages](std::size_t per_mille) {
     return DurationText(ages[(ages.size() - 1) * per_mille / 1000].ns);
   };
-  return absl::StrCat(stale, " of ", ages.size(), " reads stale; age p50 ",
-                      quantile(500), ", p99 ", quantile(990), ", max ",
-                      quantile(1000), ", ", versions,
+  return absl::StrCat(stale, " of ", CountOf(ages.size(), "read"),
+                      " stale; age p50 ", quantile(500), ", p99 ",
+                      quantile(990), ", max ", quantile(1000), ", ", versions,
                       versions == 1 ? " version" : " versions");
 }
 
 void MarkIfUntested(const std::vector<ReadAge>& ages, CheckResult* result) {
-  if (ages.empty()) return SetUntested("no read was answered", result);
+  if (ages.empty()) return SetUntested("no read succeeded", result);
   const bool tested = absl::c_any_of(
       ages, [](const ReadAge& age) { return age.could_be_stale; });
   if (!tested) {
@@ -262,12 +262,12 @@ CheckResult CheckRegular(const HistoryIndex& index,
   for (const ReadAge& age : ages) {
     if (age.missed == kNoOp) continue;
     AddFinding(index, age,
-               "Rule broken: a read sees the last write that was over before "
-               "it was called, or one under way (regular register).",
+               "Violated property: a read sees the last write that completed "
+               "before it began, or a concurrent write (regular register).",
                &result);
   }
-  result.summary =
-      absl::StrCat(result.violations, " of ", ages.size(), " reads stale");
+  result.summary = absl::StrCat(result.violations, " of ",
+                                CountOf(ages.size(), "read"), " stale");
   MarkIfUntested(ages, &result);
   Finish(&result);
   return result;
@@ -282,7 +282,7 @@ CheckResult CheckStaleness(const HistoryIndex& index,
   for (const ReadAge& age : ages) {
     if (!bound.ns || age.ns <= *bound.ns) continue;
     AddFinding(index, age,
-               absl::StrCat("Rule broken: responses are no older than ",
+               absl::StrCat("Violated property: responses are no older than ",
                             DurationText(*bound.ns), "."),
                &result);
   }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "reports/compare/loads.h"
+#include "reports/history/describe.h"
 
 namespace wringer::reports {
 namespace {
@@ -42,14 +43,14 @@ std::string AgainstText(const Comparison& comparison, const Choice& choice) {
   const Difference& d = choice.difference;
   if (!d.known) return "";
   if (!d.clear() && ClientDecides(comparison, choice)) {
-    return absl::StrCat("not known against ", other,
-                        ": the clients' time limit decides");
+    return absl::StrCat("cannot compare with ", other,
+                        ": determined by the client timeout");
   }
   if (d.blurred || (d.median == 0 && !d.clear())) {
     return absl::StrCat("as good as ", other);
   }
   if (d.has_interval && !d.clear()) {
-    return absl::StrCat("no clear difference to ", other);
+    return absl::StrCat("no clear difference from ", other);
   }
   const std::int64_t near = std::min(std::abs(d.low), std::abs(d.high));
   const std::int64_t far = std::max(std::abs(d.low), std::abs(d.high));
@@ -58,7 +59,7 @@ std::string AgainstText(const Comparison& comparison, const Choice& choice) {
                          ? absl::StrCat(size, " ", other)
                          : absl::StrCat(size, d.median < 0 ? " less" : " more",
                                         " than ", other);
-  if (info.worst) return absl::StrCat(text, ", by the worst runs");
+  if (info.worst) return absl::StrCat(text, " (worst run)");
   if (d.has_interval && size.back() != 'x') {
     absl::StrAppend(&text, " (", SizeText(info, near), " to ",
                     SizeText(info, far), ")");
@@ -79,11 +80,8 @@ bool AllEqual(const Comparison& comparison, Measure measure) {
 // Describes a missed condition, for example "acknowledged writes were lost".
 std::string MissedText(const Need& need) {
   if (need.text == "lost_acks==0") return "acknowledged writes were lost";
-  const std::string text =
-      need.is_guarantee
-          ? absl::StrCat("\"", Guarantees()[need.guarantee].title, "\"")
-          : need.text;
-  return absl::StrCat(text, " failed");
+  if (!need.is_guarantee) return absl::StrCat(need.text, " was not met");
+  return absl::StrCat(Guarantees()[need.guarantee].title, " was violated");
 }
 
 std::string ReasonAgainst(const Comparison& comparison,
@@ -93,10 +91,10 @@ std::string ReasonAgainst(const Comparison& comparison,
       cell.runs, [](const ComparedRun& run) { return !run.defect.empty(); });
   if (defects > 0) {
     reasons.push_back(absl::StrCat("defects in ", defects, " of ",
-                                   cell.runs.size(), " runs"));
+                                   CountOf(cell.runs.size(), "run")));
   }
   for (const auto& [text, what] :
-       {std::pair(&ComparedRun::dead, "did not serve again"),
+       {std::pair(&ComparedRun::dead, "did not recover"),
         std::pair(&ComparedRun::unmet, "did not meet [expect]")}) {
     std::vector<Slice> texts;
     for (const ComparedRun& run : cell.runs) {
@@ -104,11 +102,12 @@ std::string ReasonAgainst(const Comparison& comparison,
     }
     if (texts.empty()) continue;
     reasons.push_back(absl::StrCat(what, " in ", texts.size(), " of ",
-                                   cell.runs.size(), " runs (", texts[0], ")"));
+                                   CountOf(cell.runs.size(), "run"), " (",
+                                   texts[0], ")"));
   }
   for (const Need& need : comparison.needs) {
     if (!Tested(cell, need)) {
-      reasons.push_back(absl::StrCat(need.text, " was tested in no run"));
+      reasons.push_back(absl::StrCat(need.text, " was not tested in any run"));
       continue;
     }
     const auto missed = absl::c_count_if(
@@ -116,7 +115,7 @@ std::string ReasonAgainst(const Comparison& comparison,
         [&need](const ComparedRun& run) { return !Meets(run, need); });
     if (missed == 0) continue;
     reasons.push_back(absl::StrCat(MissedText(need), " in ", missed, " of ",
-                                   cell.runs.size(), " runs"));
+                                   CountOf(cell.runs.size(), "run")));
   }
   return absl::StrJoin(reasons, ", ");
 }
@@ -158,7 +157,7 @@ std::string RisksOf(const Comparison& comparison,
             std::ranges::count_if(cell.runs, &ComparedRun::unmeasured)) {
       absl::StrAppend(&text, " For ", cell.name,
                       ", [expect] was not checked in ", runs, " of ",
-                      cell.runs.size(), " runs.");
+                      CountOf(cell.runs.size(), "run"), ".");
     }
     // For example, a fault on "leader" hits no node of a leaderless design.
     if (!WasHit(cell) && absl::c_any_of(comparison.cells, WasHit)) {
@@ -178,25 +177,25 @@ std::string TieText(const Comparison& comparison,
   const std::string risks = RisksOf(comparison, names);
   if (tied.size() < SafestCells(comparison).size() &&
       tied.size() <= kMaxNamed) {
-    return absl::StrCat("Take ", absl::StrJoin(names, ", or "),
-                        ": they are equally good.", risks);
+    return absl::StrCat("Recommended: ", absl::StrJoin(names, ", or "),
+                        ". They are equally good.", risks);
   }
   const bool hidden = absl::c_any_of(
       Choose(comparison),
       [&](const Choice& choice) { return ClientDecides(comparison, choice); });
   return absl::StrCat(
       "No clear difference between the best designs",
-      hidden ? ", but a time limit of the clients may hide one: see below."
-             : ".",
+      hidden ? ", but the client timeout may hide one (see below)." : ".",
       risks);
 }
 
 // The answer if only one design may be recommended.
 std::string OnlyText(const Comparison& comparison, const ComparedCell& only,
                      std::size_t eligible) {
-  return absl::StrCat("Take ", only.name,
-                      eligible == 1 ? ": only this design meets what you need."
-                                    : ": the others are riskier.",
+  return absl::StrCat("Recommended: ", only.name,
+                      eligible == 1
+                          ? ". No other design meets the requirements."
+                          : ". The other designs are riskier.",
                       RisksOf(comparison, {only.name}));
 }
 
@@ -206,13 +205,12 @@ std::string UntestedTimeoutText(const Comparison& comparison,
                                 const std::vector<std::size_t>& best) {
   std::vector<std::string> names;
   for (const std::size_t i : best) names.push_back(comparison.cells[i].name);
-  return absl::StrCat(
-      "No recommendation for ", comparison.untested_timeout,
-      ". No pause or slow disk has tested it, and a pause longer than the "
-      "timeout looks like a failure. Add \"pause\" faults, also for the "
-      "leader, as long as the "
-      "stalls that you expect. Best without pauses: ",
-      absl::StrJoin(names, "; "), ".");
+  return absl::StrCat("No recommendation for ", comparison.untested_timeout,
+                      ". It was not tested with a pause or slow disk, and a "
+                      "pause longer than the timeout looks like a failure. Add "
+                      "\"pause\" faults that last as long as the stalls you "
+                      "expect, including on the leader. Best without pauses: ",
+                      absl::StrJoin(names, "; "), ".");
 }
 
 // Adds a note that names the designs with runs in which `flag` is set, if any.
@@ -236,14 +234,14 @@ void NoteRunsWith(const Comparison& comparison, bool ComparedRun::* flag,
 void NoteOutages(const Comparison& comparison,
                  std::vector<std::string>* notes) {
   NoteRunsWith(comparison, &ComparedRun::client_decides,
-               "The longest write outage ended when the clients' time limit "
-               "did, so the cluster may have served earlier",
-               "A shorter workload.timeout shows the cluster's own time.",
+               "The longest write outage ended with a client timeout, so the "
+               "cluster may have recovered earlier",
+               "Reduce workload.timeout to measure the actual recovery time.",
                notes);
   NoteRunsWith(comparison, &ComparedRun::ends_in_outage,
-               "The load ended during a write outage, so it may be longer than "
-               "measured",
-               "A longer run.length shows whether it ends.", notes);
+               "The load ended during a write outage, so the outage may be "
+               "longer than measured",
+               "Increase run.length to see whether it ends.", notes);
 }
 
 // True if `axis` had no effect: cells that differ only in this axis had equal
@@ -325,7 +323,7 @@ std::string PriceOf(const Comparison& comparison, const ComparedCell& taken) {
         " with ", best->name));
   }
   if (prices.empty()) return "";
-  return absl::StrCat(" The cost: ", absl::StrJoin(prices, "; "), ".");
+  return absl::StrCat(" Trade-off: ", absl::StrJoin(prices, "; "), ".");
 }
 
 // A design that gives up early has low latencies. So warn if `taken` serves far
@@ -343,7 +341,7 @@ std::string LowAvailabilityOf(const Comparison& comparison,
       if (is_price || !d.clear() || d.median < kFarLess) continue;
       return absl::StrCat(" Its ", info.title, " is only ",
                           ValueText(info.unit, SpreadOf(taken, measure).figure),
-                          ", against ",
+                          ", compared to ",
                           ValueText(info.unit, SpreadOf(other, measure).figure),
                           " with ", other.name, ".");
     }
@@ -397,8 +395,8 @@ std::string DowntimesOf(const Comparison& comparison) {
         absl::StrCat(DowntimeText(*cell.year), " with ", cell.name));
   }
   if (times.empty()) return "";
-  return absl::StrCat(
-      " Time without writes in a year: ", absl::StrJoin(times, "; "), ".");
+  return absl::StrCat(" Write downtime per year: ", absl::StrJoin(times, "; "),
+                      ".");
 }
 
 }  // namespace
@@ -418,7 +416,7 @@ std::vector<Answer> AnswersOf(const Comparison& comparison) {
     if (choice.next && AllEqual(comparison, choice.measure)) {
       answer.cell = "all equal";
       if (ClientDecides(comparison, choice)) {
-        answer.against = "the clients' time limit decides";
+        answer.against = "determined by the client timeout";
       }
     } else {
       answer.against = AgainstText(comparison, choice);
@@ -439,8 +437,9 @@ std::string Headline(const Comparison& comparison) {
                     PriceOf(comparison, cell));
   }
   text += DowntimesOf(comparison);
-  if (absl::StartsWith(text, "Take ") && !comparison.not_tried.empty()) {
-    absl::StrAppend(&text, " Not tried: ", comparison.not_tried, ".");
+  if (absl::StartsWith(text, "Recommended: ") &&
+      !comparison.not_tried.empty()) {
+    absl::StrAppend(&text, " Not tested: ", comparison.not_tried, ".");
   }
   return text;
 }
@@ -448,9 +447,9 @@ std::string Headline(const Comparison& comparison) {
 Advice Recommendation(const Comparison& comparison) {
   const std::vector<Answer> answers = AnswersOf(comparison);
   const std::vector<std::size_t> eligible = EligibleCells(comparison);
-  if (eligible.empty()) return {"No design meets what you need."};
+  if (eligible.empty()) return {"No design meets the requirements."};
   if (answers.empty()) {
-    return {"No run has a value for the measures of --best: choose others."};
+    return {"No run produced the metrics in --best: choose other metrics."};
   }
   if (comparison.cells.size() == 1) {
     return {comparison.left_out.empty()
@@ -473,9 +472,9 @@ Advice Recommendation(const Comparison& comparison) {
   if (safest.size() == 1) {
     return {OnlyText(comparison, cell, eligible.size()), cell.name};
   }
-  return {
-      absl::StrCat("Take ", cell.name, ".", RisksOf(comparison, {cell.name})),
-      cell.name};
+  return {absl::StrCat("Recommended: ", cell.name, ".",
+                       RisksOf(comparison, {cell.name})),
+          cell.name};
 }
 
 std::string TradeOffs(const Comparison& comparison) {
@@ -487,8 +486,8 @@ std::string TradeOffs(const Comparison& comparison) {
   std::vector<std::string> names;
   for (const std::size_t i : front) names.push_back(comparison.cells[i].name);
   return absl::StrCat("Best trade-offs: ", absl::StrJoin(names, "; "),
-                      ". Each other design is worse than one of these in some "
-                      "measure above, and clearly better in none.");
+                      ". Every other design is worse than one of these in some "
+                      "metric above, and clearly better in none.");
 }
 
 std::vector<std::string> RefusedCells(const Comparison& comparison) {
@@ -523,10 +522,11 @@ std::vector<std::string> RiskierCells(const Comparison& comparison) {
     }
     riskier.push_back(absl::StrCat(
         cell.name, " ", cell.risk, ". ",
-        !gains.empty() ? absl::StrCat("In return: ", absl::StrJoin(gains, ", "))
+        !gains.empty()
+            ? absl::StrCat("Advantages: ", absl::StrJoin(gains, ", "))
         : IntervalOfMedian(cell.runs.size())
-            ? "It is no better in return"
-            : "Too few seeds to say what it offers in return",
+            ? "It has no measured advantage"
+            : "Too few seeds to determine its advantages",
         "."));
   }
   return riskier;
@@ -553,12 +553,12 @@ std::vector<std::string> FairnessOf(const Comparison& comparison) {
   }
   if (!same_plan) {
     notes.push_back(
-        "The designs did not get the same number of faults: find out why "
-        "before you rank them.");
+        "The number of faults differs between designs, so the ranking may be "
+        "unfair.");
   } else if (planned > 0 && most == 0) {
-    notes.push_back(absl::StrCat(
-        "None of the ", planned,
-        " planned faults had an effect, so this says nothing about failures."));
+    notes.push_back(
+        absl::StrCat("No fault had an effect (", planned,
+                     " planned), so fault tolerance was not tested."));
   } else if (planned > 0) {
     std::string note =
         absl::StrCat("Faults planned for each design: ", planned, "; ");
@@ -566,10 +566,9 @@ std::vector<std::string> FairnessOf(const Comparison& comparison) {
                     most, " had an effect.");
     const std::size_t others = SeedsWithOtherFaults(comparison);
     if (others > 0) {
-      absl::StrAppend(
-          &note, " For ", others, " of ", seeds,
-          " seeds they hit other nodes, or at other times, in some designs, "
-          "because they aim at a role or wait for an event.");
+      absl::StrAppend(&note, " For ", others, " of ", seeds,
+                      " seeds, their targets or times differ between designs, "
+                      "because they target a role or wait for an event.");
     }
     notes.push_back(std::move(note));
   }
@@ -577,21 +576,22 @@ std::vector<std::string> FairnessOf(const Comparison& comparison) {
   for (std::size_t axis = 0; axis < comparison.axes.size(); ++axis) {
     if (!ChangedNothing(comparison, axis)) continue;
     notes.push_back(absl::StrCat(comparison.axes[axis],
-                                 " changed nothing in these runs: they do not "
-                                 "use it, or other settings override it."));
+                                 " had no effect in these runs: it is unused, "
+                                 "or other settings override it."));
   }
   if (!IntervalOfMedian(seeds)) {
     notes.push_back(
-        "Too few seeds to say whether a difference is chance: use --seeds 6 or "
+        "Too few seeds to test differences for significance: use --seeds 6 or "
         "more.");
   }
   if (planned > 0 && seeds >= 6) {
     // Rule of three: an event that never happened in n runs has a probability
     // below 3/n, with a confidence of 95 %.
-    notes.push_back(absl::StrCat(
-        seeds,
-        " runs without a violation are not a proof: one that shows in 1 of ",
-        seeds / 3, " runs can still hide."));
+    notes.push_back(
+        absl::StrCat(seeds,
+                     " runs without a violation do not prove correctness: a "
+                     "violation that occurs in 1 of ",
+                     seeds / 3, " runs could still be missed."));
   }
   return notes;
 }
@@ -599,8 +599,8 @@ std::vector<std::string> FairnessOf(const Comparison& comparison) {
 std::string FiguresTitle(const Comparison& comparison) {
   const std::size_t runs = comparison.cells[0].runs.size();
   if (runs == 1) return "One run";
-  return absl::StrCat("Medians of ", runs,
-                      " runs; of losses and outages the worst run");
+  return absl::StrCat("Median of ", runs,
+                      " runs (worst run for data loss and outages)");
 }
 
 std::vector<Measure> MeasuresShown(const Comparison& comparison) {

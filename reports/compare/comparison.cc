@@ -114,7 +114,7 @@ std::string ParseNeed(Slice text, Need* need) {
   const Slice id = absl::StripAsciiWhitespace(text.substr(0, at));
   const std::optional<Measure> measure = FindMeasure(id);
   if (!measure) {
-    return absl::StrCat("\"", id, "\" is neither a metric nor a guarantee");
+    return absl::StrCat("unknown metric or guarantee \"", id, "\"");
   }
   const Slice rest = at == Slice::npos ? Slice() : text.substr(at);
   for (const auto& [sign, op] : kOps) {
@@ -125,11 +125,11 @@ std::string ParseNeed(Slice text, Need* need) {
         absl::StripAsciiWhitespace(rest.substr(Slice(sign).size()));
     const Unit unit = Info(*measure).unit;
     if (ParseAmount(amount, unit, &need->value)) return "";
-    return absl::StrCat("\"", amount, "\" is not a value of ", id,
-                        ": write it like ", ExampleOf(unit));
+    return absl::StrCat("invalid value \"", amount, "\" for ", id,
+                        ": expected a value such as ", ExampleOf(unit));
   }
-  return absl::StrCat("\"", text, "\" compares nothing: write ", id,
-                      "==0, or with < <= > >= !=");
+  return absl::StrCat("missing comparison in \"", text, "\": use ", id,
+                      "==0, or one of < <= > >= !=");
 }
 
 bool Meets(const ComparedRun& run, const Need& need) {

@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "reports/compare/answer.h"
 #include "reports/compare/statistics.h"
 
@@ -14,6 +15,13 @@ struct SameAnswer {
   std::string head;
   std::vector<std::string> loads;
 };
+
+// "Recommended with 10 clients: lsm.", or else "With 10 clients: <head>".
+std::string HeadWith(Slice loads, Slice head) {
+  return absl::ConsumePrefix(&head, "Recommended: ")
+             ? absl::StrCat("Recommended with ", loads, ": ", head)
+             : absl::StrCat("With ", loads, ": ", head);
+}
 
 std::vector<SameAnswer> HeadsByLoad(const std::vector<Comparison>& loads) {
   std::vector<SameAnswer> answers;
@@ -115,12 +123,11 @@ std::string LoadHeadline(const Comparison& comparison) {
   }
   const std::vector<SameAnswer> answers = HeadsByLoad(loads);
   if (answers.size() == 1) {
-    return absl::StrCat("Under every load: ", answers[0].head);
+    return HeadWith("every load", answers[0].head);
   }
   std::vector<std::string> parts;
   for (const SameAnswer& answer : answers) {
-    parts.push_back(absl::StrCat("With ", absl::StrJoin(answer.loads, " or "),
-                                 ": ", answer.head));
+    parts.push_back(HeadWith(absl::StrJoin(answer.loads, " or "), answer.head));
   }
   return absl::StrJoin(parts, " ");
 }

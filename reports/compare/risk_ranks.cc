@@ -51,10 +51,9 @@ void AddRiskRanks(Comparison* comparison) {
              RunsWith(b, i, GuaranteeState::kViolated) == 0 &&
              RunsWith(b, i, GuaranteeState::kHolds) > 0;
     };
-    AddRank(violates, absl::StrCat("violated \"", Guarantees()[i].title, "\""),
-            cells);
+    AddRank(violates, absl::StrCat("violated ", Guarantees()[i].title), cells);
   }
-  AddRank(HasFarMoreDowntime, "has far more downtime in a year", cells);
+  AddRank(HasFarMoreDowntime, "has far more downtime per year", cells);
   AddRank(LosesFarMoreOften, "loses data far more often", cells);
   AddRank(DependsMoreOnOperators, "", cells);
 }

@@ -37,10 +37,10 @@ class TextPage {
     AddTable();
     AddDifferences();
     AddWorst();
-    AddSection("In a year", c_.years);
+    AddSection("Yearly estimates", c_.years);
     AddSection("What was tested", c_.tested);
     AddSection("Is the comparison fair?", FairnessOf(c_));
-    Line("\n  Every run as data: add --format json, csv or md");
+    Line("\n  To export all runs, add --format json, csv or md");
     return std::move(out_);
   }
 
@@ -96,7 +96,7 @@ class TextPage {
       Paragraph("Riskier: " + riskier);
     }
     for (const std::string& refused : RefusedCells(c_)) {
-      Paragraph("Not in the answer: " + refused);
+      Paragraph("Excluded: " + refused);
     }
     for (const std::string& left_out : c_.left_out) {
       Paragraph("Cannot run: " + left_out);
@@ -123,10 +123,11 @@ class TextPage {
     const std::size_t broken = RunsWith(cell, i, GuaranteeState::kViolated);
     const std::size_t open = RunsWith(cell, i, GuaranteeState::kUndecided);
     if (broken > 0) {
-      return absl::StrCat(style_.Sign("\u2717", "x"), " ", broken, "/",
+      return absl::StrCat(style_.Sign("\u2717", "x"), " violated ", broken, "/",
                           cell.runs.size());
     }
-    if (open > 0) return absl::StrCat("? ", open, "/", cell.runs.size());
+    if (open > 0)
+      return absl::StrCat("? undecided ", open, "/", cell.runs.size());
     const std::size_t held = RunsWith(cell, i, GuaranteeState::kHolds);
     if (held == 0) return "not checked";
     const Slice sign = style_.Sign("\u2713", "yes");
@@ -190,9 +191,8 @@ class TextPage {
   void AddDifferences() {
     const ComparedCell& base = c_.cells[c_.baseline];
     if (c_.cells.size() < 2 || !IntervalOfMedian(base.runs.size())) return;
-    Head(absl::StrCat("Against ", base.name,
-                      ", seed by seed: clear differences and their 95 % "
-                      "intervals"));
+    Head(absl::StrCat("Significant differences from ", base.name,
+                      " (paired by seed, 95 % confidence intervals)"));
     for (const ComparedCell& cell : c_.cells) {
       if (&cell == &base) continue;
       std::vector<std::string> parts;
@@ -203,7 +203,7 @@ class TextPage {
         parts.push_back(absl::StrCat(
             PadRight(info.title, 25),
             PadLeft(DifferenceText(info, d.median), 9), " (",
-            info.worst ? "the worst runs"
+            info.worst ? "worst run"
                        : absl::StrCat(DifferenceText(info, d.low), " .. ",
                                       DifferenceText(info, d.high)),
             ")"));
@@ -226,7 +226,7 @@ class TextPage {
           !run.defect.empty() || !run.dead.empty() ||
           absl::c_linear_search(run.guarantees, GuaranteeState::kViolated);
       if (!broken) continue;
-      if (first) Head("See the worst run");
+      if (first) Head("Reproduce the worst run");
       first = false;
       Line(absl::StrCat("  ", cell.name, run.defect.empty() ? "" : ": DEFECT, ",
                         run.defect));

@@ -85,7 +85,8 @@ std::string ParseRates(Slice text, FailureRates* rates) {
                   {"disks", "", &rates->disks},
                   {"rebuild", "h", &rates->rebuild_hours}};
   constexpr char kExample[] =
-      "write failures=4,repair=1h,disks=1.57%,rebuild=6h, with times in hours";
+      "use the form failures=4,repair=1h,disks=1.57%,rebuild=6h, with times in "
+      "hours";
   for (const Slice word : absl::StrSplit(text, ',')) {
     const std::pair<Slice, Slice> entry =
         absl::StrSplit(word, absl::MaxSplits('=', 1));
@@ -99,12 +100,12 @@ std::string ParseRates(Slice text, FailureRates* rates) {
           part.unit.empty() || absl::ConsumeSuffix(&number, part.unit);
       if (part.found || !unit || !absl::SimpleAtod(number, part.value) ||
           !(*part.value >= 0 && *part.value <= 1e6)) {
-        return absl::StrCat("\"", word, "\" is not a rate: ", kExample);
+        return absl::StrCat("invalid rate \"", word, "\": ", kExample);
       }
       if (share) *part.value /= 100;
       part.found = true;
     }
-    if (!known) return absl::StrCat("\"", word, "\" is not a rate: ", kExample);
+    if (!known) return absl::StrCat("invalid rate \"", word, "\": ", kExample);
   }
   for (const Part& part : parts) {
     if (!part.found) {
@@ -147,11 +148,11 @@ std::string DowntimeText(const Year& year) {
 std::string YearText(const Year& year) {
   return absl::StrCat(
       ShareText(year.outage_seconds), " (", TimeOf(year.outage_seconds),
-      " a year without writes, ", TimeOf(year.failover_seconds),
-      " of it failovers); ", absl::StrFormat("%.3g", year.lost_writes),
-      " acknowledged writes lost in failovers; all disks with some write lost ",
+      " of write downtime per year, ", TimeOf(year.failover_seconds),
+      " from failovers); ", absl::StrFormat("%.3g", year.lost_writes),
+      " acknowledged writes lost in failovers; data loss from disk failures ",
       year.disk_losses <= 0
-          ? "never"
+          ? "not expected"
           : absl::StrCat("once in ", YearsText(1 / year.disk_losses),
                          " years"));
 }

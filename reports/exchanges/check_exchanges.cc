@@ -48,15 +48,15 @@ CheckResult CheckProtocol(const History& history) {
   const Message& message = history.message_log().messages[error.message];
   if (error.silent) {
     Proof(&history, {.kind = "no-init",
-                     .title = message.to + " does not answer when it starts"})
+                     .title = message.to + " does not respond at startup"})
         .Mark(error.message)
-        .Say(message.to, " got ", Excerpt(message.text), ", and ",
+        .Say(message.to, " received ", Excerpt(message.text), ", and ",
              error.problem, ".")
         .Say(
             "Does the program end each message with a newline, and flush "
             "its stdout?")
         .Breaks(
-            "a node answers `init` with `init_ok`, and `topology` with "
+            "a node responds to `init` with `init_ok`, and to `topology` with "
             "`topology_ok`",
             &result);
     return result;
@@ -88,7 +88,7 @@ CheckResult CheckProtocol(const History& history) {
       .Mark(error.message)
       .Say(message.from, " wrote this line to stdout:", line,
            error.line.size() > kBytesShown ? " ..." : "")
-      .Say("What is wrong: ", error.problem, ".")
+      .Say("Error: ", error.problem, ".")
       .Breaks("each line on stdout is a message of Maelstrom's protocol",
               &result);
   return result;
@@ -129,8 +129,8 @@ CheckResult CheckAgreement(const History& history) {
     ++result.coverage;
     const auto [old, first] = facts.try_emplace(name, value, i).first->second;
     if (old == value) continue;
-    Proof(&history,
-          {.kind = "disagreement", .title = Excerpt(name) + " has two values"})
+    Proof(&history, {.kind = "disagreement",
+                     .title = Excerpt(name) + " has conflicting values"})
         .Mark(first)
         .Mark(i)
         .Say(StatementText(history, first, name, old))

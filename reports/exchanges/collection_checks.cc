@@ -75,14 +75,16 @@ void AddSetFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
   const Exchange& read = calls[anomaly.call];
   const std::string element = Excerpt(anomaly.element);
   if (anomaly.kind == AnomalyKind::kPhantom) {
-    return Prove(calls, "phantom", "a read has a value that nobody sent")
+    return Prove(calls, "phantom",
+                 "a read returned a value that no client sent")
         .Show(read)
         .Say("No client had sent ", element, ".")
-        .Breaks("a read has only values that clients sent", result);
+        .Breaks("a read returns only values that clients sent", result);
   }
   const Exchange& add = calls[anomaly.add];
   if (anomaly.kind == AnomalyKind::kDirty) {
-    return Prove(calls, "dirty-read", "a read has a value that was refused")
+    return Prove(calls, "dirty-read",
+                 "a read returned a value whose add was refused")
         .Show(add)
         .Show(read)
         .Breaks(kRefusalRule, result);
@@ -90,17 +92,19 @@ void AddSetFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
   const Slice server = ServerName(calls.history(), read);
   if (anomaly.kind == AnomalyKind::kStale) {
     return Prove(calls, "stale-read",
-                 absl::StrCat("a read from ", server, " lacks ", element))
+                 absl::StrCat("a read from ", server, " is missing ", element))
         .Show(calls[anomaly.evidence])
         .Show(read)
-        .Breaks("a read has every element that was in the set when it began",
-                result);
+        .Breaks(
+            "a read returns every element that was in the set when it began",
+            result);
   }
-  Proof proof =
-      Prove(calls, "lost-ack", absl::StrCat(server, " ends without ", element));
+  Proof proof = Prove(
+      calls, "lost-ack",
+      absl::StrCat("the final read from ", server, " is missing ", element));
   proof.Show(add);
   if (!add.ok()) proof.Show(calls[anomaly.evidence]);
-  proof.Show(read).Say("That was a final read, and it lacks ", element, ".");
+  proof.Show(read).Say("This final read does not contain ", element, ".");
   proof.Breaks(
       "after the faults, every node has every value that was acknowledged or "
       "read",
@@ -116,12 +120,12 @@ void CheckEarlyReads(const CallsOfType& calls, CheckResult* result) {
     const std::int64_t sum = model[index].number;
     if (possible.Has(sum)) continue;
     return Prove(calls, "wrong-sum",
-                 absl::StrCat("a read returns ", sum,
-                              ", which no adds can sum to"))
+                 absl::StrCat("a read returned ", sum,
+                              ", which is not a possible sum"))
         .Show(calls[index])
         .Say(absl::StrFormat(
-            "The adds that had been sent by then allow %d to %d.", possible.low,
-            possible.high))
+            "The adds sent until then allow a value from %d to %d.",
+            possible.low, possible.high))
         .Stricter()
         .Breaks("a read counts each add at most once", result);
   }
@@ -137,8 +141,10 @@ void CheckFreshSums(const CallsOfType& calls, CheckResult* result) {
         absl::StrCat("a read from ", ServerName(calls.history(), calls[index]),
                      " misses an acknowledged add"))
         .Show(calls[index])
-        .Say(
-            absl::StrFormat("It must be from %d to %d.", fresh.low, fresh.high))
+        .Say(fresh.low == fresh.high
+                 ? absl::StrFormat("The expected value is %d.", fresh.low)
+                 : absl::StrFormat("The expected value is between %d and %d.",
+                                   fresh.low, fresh.high))
         .Breaks("a read counts every add that was acknowledged before it began",
                 result);
   }
@@ -150,9 +156,9 @@ void AddQueueFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
                      CheckResult* result) {
   const Exchange& dequeue = calls[anomaly.call];
   if (anomaly.kind == AnomalyKind::kPhantom) {
-    Prove(calls, "phantom", "nobody enqueued an element")
+    Prove(calls, "phantom", "a dequeued element was never enqueued")
         .Show(dequeue)
-        .Breaks("a queue has only the elements that were enqueued", result);
+        .Breaks("a queue returns only elements that were enqueued", result);
   } else if (anomaly.kind == AnomalyKind::kDirty) {
     Prove(calls, "dirty-read", "a refused element was dequeued")
         .Show(calls[anomaly.add])
@@ -175,12 +181,13 @@ void AddQueueLoss(const CallsOfType& calls, const QueueFacts& facts,
   Prove(calls, "lost-ack", "an acknowledged element is missing from the queue")
       .Show(calls[facts.anomalies.back().add])
       .Show(calls[facts.drained])
-      .Say(CountOf(facts.missing, "acknowledged element"), " never came out",
+      .Say(CountOf(facts.missing, "acknowledged element"),
+           facts.missing == 1 ? " was" : " were", " never dequeued",
            facts.unknown_dequeues == 0
                ? "."
-               : absl::StrCat(". Dequeues with an unknown outcome can have "
-                              "taken only ",
-                              facts.unknown_dequeues, "."))
+               : absl::StrCat(
+                     ". Dequeues with an unknown outcome account for at most ",
+                     facts.unknown_dequeues, "."))
       .Breaks("every acknowledged element is dequeued", result);
 }
 
@@ -244,20 +251,21 @@ CheckResult CheckCounter(const CallsOfType& calls) {
     Proof proof(&calls.history(),
                 {.kind = "wrong-sum",
                  .title = absl::StrCat(ServerName(calls.history(), call),
-                                       " ends with ", read, ", not ", sure)});
+                                       " has the final value ", read,
+                                       ", expected ", sure)});
     constexpr std::size_t kAddsShown = 3;
     for (std::size_t i = 0; i < adds.size() && i < kAddsShown; ++i) {
       proof.Show(*adds[i]);
     }
-    proof.Say("In all, ", CountOf(adds.size(), "acknowledged add"),
+    proof.Say("In total, ", CountOf(adds.size(), "acknowledged add"),
               " changed the counter by ", sure, ".");
     if (low < high) {
       proof.Say(
-          "With some of the adds that got no response, the sum may be "
+          "Including adds with no response, the sum may be "
           "between ",
           low, " and ", high,
           read > low && read < high
-              ? absl::StrCat(", but no choice of them gives ", read, ".")
+              ? absl::StrCat(", but no subset of them gives ", read, ".")
               : ".");
     }
     proof.Show(call).Breaks(
@@ -311,11 +319,10 @@ CheckResult CheckQueue(const CallsOfType& calls) {
   result.summary = absl::StrCat(
       CountOf(result.coverage, "element"), " dequeued",
       duplicates == 0 ? "" : ", " + CountOf(duplicates, "duplicate"),
-      facts.missing == 0
-          ? ""
-          : absl::StrCat(
-                "; dequeues with an unknown outcome may have taken the other ",
-                facts.missing));
+      facts.missing == 0 ? ""
+                         : absl::StrCat("; dequeues with an unknown outcome "
+                                        "may have removed the other ",
+                                        facts.missing));
   if (facts.drained == kNoCall) {
     NoteMissingFinalRead(calls, "the queue was never drained", &result);
   } else if (result.coverage == 0) {

@@ -89,7 +89,7 @@ class Translator {
     finding.key = 0;
     const std::string key = std::exchange(finding.key_text, "");
     if (finding.title.empty())
-      finding.title = "no order explains the responses";
+      finding.title = "no valid order of operations exists";
     if (!key.empty()) finding.title += " (key " + key + ")";
     for (auto& row : finding.picture.rows) row.about = Sentence(row.about);
     Proof proof(&calls_.history(), std::move(finding));
@@ -102,7 +102,7 @@ class Translator {
     sentences.pop_back();
     for (const std::string& one : sentences) proof.Say(Sentence(one));
     proof.Breaks(
-        absl::StripSuffix(absl::StripPrefix(last, "Rule broken: "), "."),
+        absl::StripSuffix(absl::StripPrefix(last, "Violated property: "), "."),
         result);
   }
 
@@ -210,7 +210,7 @@ CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level) {
   if (result->holds() && WritesAreNeverRead(calls)) {
     result->status = CheckStatus::kInconclusive;
     result->notes.insert(result->notes.begin(),
-                         "no transaction has read a write of another one");
+                         "no transaction read another transaction's write");
   }
   return Translator(calls).Translate(*std::move(result), nullptr);
 }

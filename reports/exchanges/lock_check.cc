@@ -92,11 +92,11 @@ std::uint64_t CheckRefusals(const History& history,
     refusals += refused;
     if (refused && !overtaken && in_the_way_until < call.call_seq &&
         history.requirements().fresh_reads) {
-      Proof proof(&history,
-                  {.kind = "stale-read", .title = "a free lock was refused"});
+      Proof proof(&history, {.kind = "stale-read",
+                             .title = "a request for a free lock was refused"});
       if (last_release != nullptr) proof.Show(*last_release);
       proof.Show(call)
-          .Say("No other client held the lock, or was trying to acquire it.")
+          .Say("No other client held the lock or was trying to acquire it.")
           .Breaks("a lock that has been released can be acquired", result);
     }
     in_the_way_until = std::max(in_the_way_until, attempts[i].InTheWayUntil());
@@ -123,14 +123,14 @@ CheckResult CheckLocks(const CallsOfType& calls) {
                                 CountOf(refusals, "refusal"));
   if (unreleased > 0) {
     absl::StrAppend(&result.summary, "; ", unreleased,
-                    " never released, and so not checked");
+                    " not checked (never released)");
   }
   if (result.coverage == 0) {
     SetUntested("no lock was granted", &result);
   } else if (unreleased == result.coverage) {
     SetUntested("no lock was released", &result);
   } else if (refusals == 0) {
-    SetUntested("no two clients wanted a lock at once", &result);
+    SetUntested("no lock was contended", &result);
   }
   return result;
 }

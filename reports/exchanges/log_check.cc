@@ -33,9 +33,9 @@ class LogChecker {
       }
     }
     if (!result_.holds()) return std::move(result_);
-    result_.summary =
-        absl::StrCat(CountOf(result_.coverage, "message"), " polled",
-                     unseen == 0 ? "" : absl::StrCat(", ", unseen, " never"));
+    result_.summary = absl::StrCat(
+        CountOf(result_.coverage, "message"), " polled",
+        unseen == 0 ? "" : absl::StrCat(", ", unseen, " never polled"));
     if (result_.coverage == 0) SetUntested("no message was polled", &result_);
     return std::move(result_);
   }
@@ -69,8 +69,7 @@ class LogChecker {
   }
 
   Proof Prove(Finding finding, const std::string& key) {
-    finding.title +=
-        key == "log" ? " in the log" : " in the log " + Excerpt(key);
+    finding.title += key == "log" ? " in the log" : " in log " + Excerpt(key);
     return Proof(&calls_.history(), std::move(finding));
   }
 
@@ -96,7 +95,8 @@ class LogChecker {
           .Show(*log.entries[first].source)
           .Show(call)
           .Say("So ", message, " is at both ", first, " and ", offset, ".")
-          .Breaks("a message that was sent once is in the log once", &result_);
+          .Breaks("a message that was sent once appears in the log once",
+                  &result_);
     }
     return entry;
   }
@@ -114,12 +114,12 @@ class LogChecker {
     std::int64_t& last =
         log.last_of.try_emplace(call.client, offset).first->second;
     if (offset < last) {
-      Prove(
-          {.kind = "reordered-writes", .title = "a send got an earlier offset"},
-          key)
+      Prove({.kind = "reordered-writes",
+             .title = "a later send got a lower offset"},
+            key)
           .Show(*log.entries[last].source)
           .Show(call)
-          .Breaks("the sends of one client get ascending offsets", &result_);
+          .Breaks("a client's sends get increasing offsets", &result_);
     }
     last = offset;
   }
@@ -132,15 +132,19 @@ class LogChecker {
       for (const Json& pair : polled.items[i].items) {
         const auto send = sends.find(IntegerOf(pair.items[1]).value_or(-1));
         if (send == sends.end() || send->second->call_seq > call.return_seq) {
-          Prove({.kind = "phantom", .title = "nobody sent a message"}, key)
+          Prove({.kind = "phantom",
+                 .title = "a message that was never sent appears"},
+                key)
               .Show(call)
               .Say("No client had sent ", Excerpt(JsonText(pair.items[1])),
                    " to this log.")
-              .Breaks("a log has only the messages sent to it", &result_);
+              .Breaks("a log contains only messages that were sent to it",
+                      &result_);
           continue;
         }
         if (send->second->outcome == Outcome::kFail) {
-          Prove({.kind = "dirty-read", .title = "a refused message is"}, key)
+          Prove({.kind = "dirty-read", .title = "a refused message appears"},
+                key)
               .Show(*send->second)
               .Show(call)
               .Breaks("a request with a definite error has no effect",
@@ -163,12 +167,13 @@ class LogChecker {
       for (const Json& pair : Member(Member(reply, "msgs"), key).items) {
         const std::int64_t offset = *IntegerOf(pair.items[0]);
         if (first ? offset < last : offset <= last) {
-          Prove({.kind = "non-monotonic-read", .title = "a poll goes back"},
+          Prove({.kind = "non-monotonic-read",
+                 .title = "a poll returns offsets out of order"},
                 key)
               .Show(call)
               .Breaks(
-                  "a poll returns ascending offsets, from the requested "
-                  "one on",
+                  "a poll returns increasing offsets, starting at the "
+                  "requested offset",
                   &result_);
         } else if (next != entries.end() && next->first < offset) {
           Skipped(key, next->first, next->second, call);
@@ -223,7 +228,7 @@ class LogChecker {
         .Show(*entry.source)
         .Show(poll)
         .Say("That poll skips offset ", offset, ", which has ", entry.message,
-             entry.polled ? "." : ". No other poll has returned it.")
+             entry.polled ? "." : ". No other poll returned it.")
         .Breaks("a poll skips no message", &result_);
   }
 
@@ -281,11 +286,9 @@ class LogChecker {
                    key)
           .Show(*entry.source)
           .Show(*poll)
-          .Say(
-              "That was the last of the final polls. No poll has returned "
-              "offset ",
-              offset, ".")
-          .Breaks("every acknowledged message can be polled in the end",
+          .Say("That was the last of the final polls. No poll returned offset ",
+               offset, ".")
+          .Breaks("every acknowledged message can eventually be polled",
                   &result_);
     }
   }
@@ -305,10 +308,10 @@ class LogChecker {
           .Show(*missing->second.source)
           .Show(*poll)
           .Say(
-              "That was the last of the final polls on this node. It lacks "
-              "offset ",
+              "That was the last of the final polls on this node. It is "
+              "missing offset ",
               missing->first, ".")
-          .Breaks("in the end, every node that serves polls has every message",
+          .Breaks("every node that serves polls eventually has every message",
                   &result_);
     }
   }
@@ -328,9 +331,10 @@ class LogChecker {
     Prove({.kind = "lost-ack", .title = "a committed offset is missing"}, key)
         .Show(*latest)
         .Show(*list)
-        .Say("No node lists a higher offset in the end.")
+        .Say("No node lists a higher offset after the faults.")
         .Stricter()
-        .Breaks("some node keeps each committed offset", &result_);
+        .Breaks("each committed offset persists on at least one node",
+                &result_);
   }
 
   const CallsOfType& calls_;

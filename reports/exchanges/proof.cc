@@ -33,10 +33,6 @@ std::string Excerpt(Slice text) {
                       PrintableText(text.substr(text.size() - kEnds)));
 }
 
-std::string CountOf(std::uint64_t count, Slice noun) {
-  return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
-}
-
 Slice ServerName(const History& history, const Exchange& call) {
   return call.node == 0 ? "the server" : history.name(call.node);
 }
@@ -53,13 +49,13 @@ Proof& Proof::Show(const Exchange& call) {
     return call.outcome == Outcome::kFail
                ? Say(sent, ". It failed: ", Excerpt(history_.name(call.error)),
                      ".")
-               : Say(sent, ", and got no response.");
+               : Say(sent, " and got no response.");
   }
   // The request may have been forwarded to another node.
   if (call.response_message) {
     server = history_.message_log().messages[*call.response_message].from;
   }
-  return Say(sent, ". ", server == "the server" ? "It" : server, " answered ",
+  return Say(sent, ". ", server == "the server" ? "It" : server, " returned ",
              Gist(ResponseOf(call)), " at ", MomentText(call.return_ns), ".");
 }
 
@@ -101,7 +97,7 @@ void Proof::Breaks(Slice rule, CheckResult* result) {
   }
   SortUnique(finding_.messages);
   if (result->findings.empty()) result->summary = finding_.title;
-  finding_.Say("Rule broken: ", rule, ".");
+  finding_.Say("Violated property: ", rule, ".");
   result->AddExample(std::move(finding_));
 }
 

@@ -7,14 +7,13 @@
 #include <utility>
 
 #include "reports/check/check_result.h"
+#include "reports/history/describe.h"
 #include "reports/history/exchanges.h"
 
 namespace wringer::reports {
 
 // Text from the system under test, shortened and safe to print.
 std::string Excerpt(Slice text);
-// "1 id", "3 ids".
-std::string CountOf(std::uint64_t count, Slice noun);
 // The node that was asked, or "the server" if that is unknown.
 Slice ServerName(const History& history, const Exchange& call);
 
@@ -26,7 +25,7 @@ class Proof {
   Proof(const History* history, Finding finding)
       : history_(*history), finding_(std::move(finding)) {}
 
-  // Marks the call, and says "At 1.204 s c1 sent `read` to n2. n2 answered
+  // Marks the call, and says "At 1.204 s c1 sent `read` to n2. n2 returned
   // ...".
   Proof& Show(const Exchange& call);
   Proof& Mark(const Exchange& call);

@@ -92,14 +92,14 @@ void CheckRefusedCompareAndSets(const CallsOfType& calls, CheckResult* result) {
     if (proof == nullptr) continue;
     Proof(&history,
           {.kind = "wrong-refusal",
-           .title = "a compare-and-set was refused for a wrong reason"})
+           .title = "a compare-and-set was refused with an incorrect error"})
         .Show(*proof->call)
         .Show(cas)
         .Say(
-            "No other write explains that error. A node that cannot tell "
-            "should answer with the code 11.")
+            "No other write explains that error. A node that cannot determine "
+            "the current value should return error 11.")
         .Stricter()
-        .Breaks("the errors 20 and 22 describe the register's current value",
+        .Breaks("errors 20 and 22 describe the register's current value",
                 result);
   }
 }

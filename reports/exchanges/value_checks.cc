@@ -28,12 +28,12 @@ CheckResult CheckEcho(const CallsOfType& calls) {
       continue;
     }
     Proof(&calls.history(),
-          {.kind = "wrong-echo", .title = "a reply has a different payload"})
+          {.kind = "wrong-echo", .title = "a response has a different payload"})
         .Show(call)
-        .Breaks("the reply has the payload of the request", &result);
+        .Breaks("a response has the same payload as its request", &result);
   }
   if (result.holds()) result.summary = CountOf(result.coverage, "payload");
-  if (result.coverage == 0) SetUntested("nothing was answered", &result);
+  if (result.coverage == 0) SetUntested("no request succeeded", &result);
   return result;
 }
 
@@ -47,14 +47,15 @@ CheckResult CheckUniqueIds(const CallsOfType& calls) {
         owners.emplace(CanonicalText(Member(ResponseOf(call), "id")), &call);
     if (is_new) continue;
     Proof(&calls.history(), {.kind = "duplicate-id",
-                             .title = absl::StrCat("two requests got the id ",
+                             .title = absl::StrCat("two requests got the ID ",
                                                    Excerpt(owner->first))})
         .Show(*owner->second)
         .Show(call)
-        .Breaks("no two requests get the same id", &result);
+        .Breaks("no two requests get the same ID", &result);
   }
   if (result.holds()) result.summary = CountOf(result.coverage, "id");
-  if (result.coverage < 2) SetUntested("fewer than two ids were made", &result);
+  if (result.coverage < 2)
+    SetUntested("fewer than two IDs were generated", &result);
   return result;
 }
 

@@ -19,18 +19,24 @@ std::string Decimal(std::int64_t value, std::int64_t unit, int digits) {
 }
 
 std::string SawText(const Operation& op) {
+  constexpr char kNotFound[] = "(not found)";
   if (!op.tag_known) {
     return op.found ? absl::StrCat("value ", absl::Hex(op.observed_digest))
-                    : "nothing";
+                    : kNotFound;
   }
   if (!op.found && op.observed_tag != kInitialTag) {
-    return absl::StrCat("nothing (deleted by ", VersionText(op.observed_tag),
+    return absl::StrCat("(not found, deleted by ", VersionText(op.observed_tag),
                         ")");
   }
+  if (op.observed_tag == kInitialTag) return kNotFound;
   return VersionText(op.observed_tag);
 }
 
 }  // namespace
+
+std::string CountOf(std::uint64_t count, Slice noun) {
+  return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
+}
 
 std::string DurationText(std::int64_t ns) {
   if (ns < 0) return absl::StrCat("-", DurationText(-ns));
@@ -94,7 +100,7 @@ std::string OutcomeText(const History& history, const Operation& op) {
                          : absl::StrCat("failed: ", history.name(op.error));
   }
   if (op.outcome == Outcome::kUnknown) return "outcome unknown";
-  std::string text = op.WriteAcknowledged() ? "acknowledged" : "answered";
+  std::string text = op.WriteAcknowledged() ? "acknowledged" : "served";
   if (op.node == 0) return text;
   absl::StrAppend(&text, " by ", history.name(op.node));
   if (const NodeEvent* role = RoleOfAnswer(history, op)) {

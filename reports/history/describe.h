@@ -9,6 +9,8 @@
 
 namespace wringer::reports {
 
+// "1 key", "3 keys". `noun` forms its plural with an s.
+std::string CountOf(std::uint64_t count, Slice noun);
 // Returns at most three digits and a unit: "1.8 s", "255 ms", "40.2 us".
 std::string DurationText(std::int64_t ns);
 // A moment of the run, always in seconds to the millisecond: "7.412 s".
@@ -22,7 +24,7 @@ std::string KeyText(const History& history, KeyId key);
 // An operation and its result:
 //   "put k17 = v902", "get k17 -> v871", "cas k17 v5 => v9 refused, saw v7".
 std::string ActionText(const History& history, const Operation& op);
-// "acknowledged by n2 (leader, term 4)", "answered by n4", "outcome unknown".
+// "acknowledged by n2 (leader, term 4)", "served by n4", "outcome unknown".
 std::string OutcomeText(const History& history, const Operation& op);
 // "client 3's put k17 = v902 was acknowledged by n2 at 7.412 s."
 std::string AnsweredText(const History& history, const Operation& op);

@@ -86,7 +86,8 @@ class EdnStream::Parser {
     if (Peek() == close_) {
       Next();
       close_ = 0;
-      if (SkipBlank(0) && !AtEnd()) Fail("text after the list of events");
+      if (SkipBlank(0) && !AtEnd())
+        Fail("unexpected text after the list of events");
       return false;
     }
     if (json_ && !first_ && !Separator(',')) return false;
@@ -118,8 +119,8 @@ class EdnStream::Parser {
   }
 
   bool FailUnclosed(char close, std::uint32_t opened) {
-    return Fail(absl::StrCat("no closing '", Slice(&close, 1),
-                             "' for the form of line ", opened));
+    return Fail(absl::StrCat("missing '", Slice(&close, 1),
+                             "' for the form that starts at line ", opened));
   }
 
   // Skips the separator (',' or ':') that JSON has between two values.
@@ -155,9 +156,9 @@ class EdnStream::Parser {
 
   bool Form(Edn* out, int depth) {
     if (depth > kMaxEdnDepth) return Fail("nested too deeply");
-    if (AtEnd()) return Fail("the text ends inside a form");
+    if (AtEnd()) return Fail("unexpected end of input");
     if (++values_ > kMaxEdnValues) {
-      return Fail("one event of more than a million values");
+      return Fail("event has more than a million values");
     }
     out->line = line_;
     out->text.clear();
@@ -209,10 +210,10 @@ class EdnStream::Parser {
 
   bool Map(Edn* out, int depth) {
     if (!Sequence(Edn::Type::kMap, '}', out, depth)) return false;
-    if (out->items.size() % 2 != 0) return Fail("a map key without a value");
+    if (out->items.size() % 2 != 0) return Fail("map key has no value");
     for (std::size_t i = 0; json_ && i < out->items.size(); i += 2) {
       if (out->items[i].type != Edn::Type::kString) {
-        return Fail("a name in JSON is a string");
+        return Fail("JSON object keys must be strings");
       }
       out->items[i].type = Edn::Type::kKeyword;
     }
@@ -256,10 +257,10 @@ class EdnStream::Parser {
       } else if (json_ && escaped == '/') {
         out->text.push_back('/');
       } else if (escaped != 'u' || !Unicode(&out->text)) {
-        return Fail("unknown escape in a string");
+        return Fail("invalid escape sequence");
       }
     }
-    return Fail("a string without an end");
+    return Fail("unterminated string");
   }
 
   bool Hex(std::uint32_t* code) {
@@ -309,7 +310,7 @@ class EdnStream::Parser {
     if (token[0] == ':') {
       out->type = Edn::Type::kKeyword;
       out->text.erase(0, 1);
-      return !out->text.empty() || Fail("a keyword without a name");
+      return !out->text.empty() || Fail("empty keyword");
     }
     if (token[0] == '\\') {
       out->type = Edn::Type::kChar;
@@ -320,7 +321,7 @@ class EdnStream::Parser {
     } else if (token == "true" || token == "false") {
       out->type = Edn::Type::kBool;
     } else if (json_) {
-      return Fail(absl::StrCat("unknown word \"", token, "\""));
+      return Fail(absl::StrCat("invalid token \"", token, "\""));
     } else {
       out->type = Edn::Type::kSymbol;
     }
@@ -337,7 +338,7 @@ class EdnStream::Parser {
     }
     for (const char c : token) {
       if (!IsDigit(c) && Slice("+-.eENM/").find(c) == Slice::npos) {
-        return Fail(absl::StrCat("bad number \"", token, "\""));
+        return Fail(absl::StrCat("invalid number \"", token, "\""));
       }
     }
     out->type = Edn::Type::kNumber;

@@ -63,8 +63,8 @@ ResponseField FieldOfResponse(DataType data_type, Slice type) {
 
 std::string ProblemOfSteps(bool lists, const Json& asked, const Json& done) {
   if (asked.items.size() != done.items.size()) {
-    return absl::StrCat("\"txn\" must have the ", asked.items.size(),
-                        " steps of the request");
+    return absl::StrCat("\"txn\" must have as many steps as the request (",
+                        asked.items.size(), ")");
   }
   for (std::size_t i = 0; i < asked.items.size(); ++i) {
     const bool reads = asked.items[i].items[0].text == "r";
@@ -148,17 +148,17 @@ std::string ProblemOfResponse(DataType data_type, const Json& request,
   if (type == "error") {
     return IntegerMember(response, "code")
                ? ""
-               : "an error needs an integer \"code\"";
+               : "an error requires an integer \"code\"";
   }
   if (type != absl::StrCat(asked, "_ok")) {
-    return absl::StrCat("the reply to \"", asked, "\" must have the type \"",
+    return absl::StrCat("the response to \"", asked, "\" must have the type \"",
                         asked, "_ok\" or \"error\"");
   }
   const ResponseField field = FieldOfResponse(data_type, asked);
   if (field.name.empty()) return "";
   const Json* const value = response.Find(field.name);
   if (value == nullptr || !field.fits(*value)) {
-    return absl::StrCat("\"", type, "\" needs \"", field.name,
+    return absl::StrCat("\"", type, "\" requires \"", field.name,
                         "\": ", field.form);
   }
   if (asked != "txn") return "";
@@ -173,7 +173,7 @@ std::string ProblemOfExchange(const Exchange& exchange) {
     if (form.data_type != exchange.type || form.kind != exchange.kind) continue;
     known = TextMember(request, "type") == form.type;
     if (!form.member.empty() && !form.fits(Member(request, form.member))) {
-      return absl::StrCat("the request needs a valid \"", form.member, "\"");
+      return absl::StrCat("the request requires a valid \"", form.member, "\"");
     }
   }
   if (!known) {

@@ -84,7 +84,7 @@ std::string ForeignOpText(const ForeignHistory& history, const ForeignOp& op) {
   absl::StrAppend(&text, ForeignActionText(history, op), " (line ",
                   op.call_line);
   if (op.ret_line != 0) {
-    absl::StrAppend(&text, ", answered line ", op.ret_line);
+    absl::StrAppend(&text, ", response at line ", op.ret_line);
   }
   absl::StrAppend(&text, op.unknown ? ", outcome unknown)" : ")");
   return text;

@@ -108,7 +108,7 @@ class EdnImporter {
   absl::Status Event(const Edn& map) {
     const JepsenEvent event(map);
     if (event.process == nullptr) {
-      return LineError(event.line, "no :process, which names the client");
+      return LineError(event.line, "missing :process (the client ID)");
     }
     if (IsNemesis(event.process)) {
       Nemesis(event);
@@ -160,7 +160,7 @@ class EdnImporter {
       return LineError(
           event.line,
           ":type :ok means that the operation took effect, but its :value is "
-          "false; write :type :fail if it was refused");
+          "false; use :type :fail if it was refused");
     }
     return Record(event, type, &op, known);
   }
@@ -177,7 +177,7 @@ class EdnImporter {
   }
 
   std::string UnknownKind(const Edn* f) const {
-    if (f == nullptr) return "no :f, which names the operation";
+    if (f == nullptr) return "missing :f (the operation name)";
     return absl::StrCat(":f ", PrintableText(EdnText(*f)),
                         " is not an operation of model ",
                         ForeignModelName(options_.model));
@@ -218,8 +218,8 @@ class EdnImporter {
       // The string may be the new value, the old value, or a status like "OK".
       return LineError(
           event.line,
-          "the call has no :value, but its response has one; name the written "
-          "value in the call, and in the response the same or nil");
+          "the call has no :value, but its response has one; put the written "
+          "value in the call, and the same value or nil in the response");
     }
     return added;
   }
@@ -262,8 +262,8 @@ class EdnImporter {
     if (options_.model == ForeignModel::kKv) return Kv(event, op);
     if ((event.key != nullptr) != (key_place_ == KeyPlace::kMember)) {
       return event.key == nullptr
-                 ? "no :key, which other operations of the file have"
-                 : "a :key, which other operations of the file do not have";
+                 ? "missing :key; other operations in the file have one"
+                 : "unexpected :key; other operations in the file have none";
     }
     if (options_.model == ForeignModel::kMultiRegister) {
       return Txn(event, asks, op, known);
@@ -289,7 +289,7 @@ class EdnImporter {
 
   Slice Register(const Edn* value, bool found, ForeignOp* op, bool* known) {
     if (op->kind == ForeignKind::kCas) {
-      if (!IsPair(value)) return "a cas needs :value [old new]";
+      if (!IsPair(value)) return "cas requires :value [old new]";
       op->expected = Value(&value->items[0]);
       op->value = Value(&value->items[1]);
       return "";
@@ -315,19 +315,20 @@ class EdnImporter {
     const std::string group =
         key == nullptr ? "" : absl::StrCat(EdnText(*key), " ");
     if (value == nullptr || !value->IsSequence()) {
-      return "a txn needs a vector of micro-operations";
+      return "txn requires a vector of micro-operations";
     }
     bool says_something = value->items.empty();
     for (const Edn& item : value->items) {
       if (!item.IsSequence() || item.items.size() != 3 ||
           !item.items[0].IsName()) {
-        return "a micro-operation is [:read key value] or [:write key value]";
+        return "a micro-operation must be [:read key value] or [:write key "
+               "value]";
       }
       const std::string& f = item.items[0].text;
       MicroOp micro;
       micro.write = f == "write" || f == "w";
       if (!micro.write && f != "read" && f != "r") {
-        return "a micro-operation is :read or :write";
+        return "a micro-operation must be :read or :write";
       }
       micro.key =
           history_.keys.Intern(absl::StrCat(group, Text(item.items[1])));
@@ -342,7 +343,7 @@ class EdnImporter {
   }
 
   Slice Kv(const JepsenEvent& event, ForeignOp* op) {
-    if (event.key == nullptr) return "no :key";
+    if (event.key == nullptr) return "missing :key";
     op->key = history_.keys.Intern(Text(*event.key));
     if (event.value == nullptr) return "";
     if (event.value->type != Edn::Type::kString) {
@@ -392,7 +393,8 @@ absl::StatusOr<std::string> InitialValueText(Slice text, EdnDialect dialect) {
   if (dialect == EdnDialect::kJson && text == "null") return "nil";
   const absl::StatusOr<std::vector<Edn>> forms = ParseEdn(text);
   if (!forms.ok() || forms->size() != 1) {
-    return absl::InvalidArgumentError("the initial value is not one value");
+    return absl::InvalidArgumentError(
+        "the initial value must be a single value");
   }
   Edn value = (*forms)[0];
   if (dialect == EdnDialect::kJson) {

@@ -36,7 +36,7 @@ class LogImporter {
     const std::vector<Slice> fields =
         absl::StrSplit(text, absl::ByAnyChar("\t "), absl::SkipEmpty());
     ForeignOp op;
-    if (fields.empty()) return LineError(line, "an event without a process");
+    if (fields.empty()) return LineError(line, "event has no process");
     // Fault lines: "INFO  jepsen.util - :nemesis :info :start ...".
     if (fields[0] == ":nemesis") {
       Nemesis(fields, line);
@@ -104,13 +104,13 @@ class LogImporter {
     const bool has_value =
         type == EventType::kInvoke || (type == EventType::kOk && read);
     if (has_value && !Arguments(value, op)) {
-      return LineError(line, absl::StrCat("bad value ", value));
+      return LineError(line, absl::StrCat("invalid value ", value));
     }
     if (type == EventType::kOk && op->kind == ForeignKind::kCas &&
         value == "false") {
       return LineError(line,
                        ":ok means that the cas took effect, but its value is "
-                       "false; write :fail if it was refused");
+                       "false; use :fail if it was refused");
     }
     ForeignOp* call = nullptr;
     const absl::Status added = pairing_.Add(type, fields[0], fields[2],
@@ -158,7 +158,7 @@ absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
                                                const ImportOptions& options) {
   if (options.model != ForeignModel::kCasRegister) {
     return absl::InvalidArgumentError(
-        "jepsen-log holds histories of model cas-register only");
+        "jepsen-log supports only the model cas-register");
   }
   LogImporter importer(options);
   std::uint32_t number = 0;
@@ -171,7 +171,7 @@ absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
           absl::StartsWith(line, "INFO") || absl::StartsWith(line, "WARN")) {
         continue;
       }
-      return LineError(number, "not a line of a Jepsen log");
+      return LineError(number, "not a Jepsen log line");
     }
     line.remove_prefix(at + kPrefix.size());
     last_event = number;
@@ -183,8 +183,8 @@ absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
   if (last_event == number && !last_word.empty() &&
       importer.BeginsValue(last_word)) {
     return LineError(number,
-                     "the file may be cut inside its last value; add a line "
-                     "break if the line is complete");
+                     "the file may be truncated in its last value; add a "
+                     "newline if the line is complete");
   }
   return importer.Finish();
 }

@@ -23,7 +23,7 @@ class JsonParser {
     if (!Value(&value, 0)) return Error();
     SkipSpace();
     if (at_ != text_.size()) {
-      Fail("text after the end of the document");
+      Fail("unexpected text after the end of the document");
       return Error();
     }
     return value;
@@ -56,7 +56,7 @@ class JsonParser {
   }
 
   bool Word(Slice word) {
-    if (text_.substr(at_, word.size()) != word) return Fail("unknown word");
+    if (text_.substr(at_, word.size()) != word) return Fail("invalid token");
     at_ += word.size();
     return true;
   }
@@ -94,7 +94,7 @@ class JsonParser {
       std::string key;
       if (Peek() != '"') return Fail("expected a member name");
       if (!String(&key)) return false;
-      if (out->Find(key) != nullptr) return Fail("member given twice");
+      if (out->Find(key) != nullptr) return Fail("duplicate member name");
       SkipSpace();
       if (!Eat(':')) return Fail("expected ':'");
       Json value;
@@ -138,11 +138,11 @@ class JsonParser {
         continue;
       }
       const std::size_t length = Utf8Length(text_.substr(at_));
-      if (length == 0) return Fail("a string is not UTF-8");
+      if (length == 0) return Fail("invalid UTF-8 in a string");
       out->append(text_.data() + at_, length);
       at_ += length;
     }
-    return Fail("string without an end");
+    return Fail("unterminated string");
   }
 
   bool Escape(std::string* out) {
@@ -156,16 +156,16 @@ class JsonParser {
       return true;
     }
     std::uint32_t code = 0;
-    if (c != 'u') return Fail("unknown escape");
+    if (c != 'u') return Fail("invalid escape sequence");
     if (!FourHex(&code)) return false;
     if (code >= 0xd800 && code < 0xdc00) {
       std::uint32_t low = 0;
-      if (!Eat('\\') || !Eat('u')) return Fail("half a surrogate pair");
+      if (!Eat('\\') || !Eat('u')) return Fail("unpaired surrogate");
       if (!FourHex(&low)) return false;
-      if (low < 0xdc00 || low >= 0xe000) return Fail("half a surrogate pair");
+      if (low < 0xdc00 || low >= 0xe000) return Fail("unpaired surrogate");
       code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
     } else if (code >= 0xdc00 && code < 0xe000) {
-      return Fail("half a surrogate pair");
+      return Fail("unpaired surrogate");
     }
     AppendUtf8(code, out);
     return true;

@@ -29,7 +29,7 @@ class Fields {
 
   const Json* Need(Slice name) {
     const Json* value = Take(name);
-    if (value == nullptr) Fail(absl::StrCat("no \"", name, "\""));
+    if (value == nullptr) Fail(absl::StrCat("missing \"", name, "\""));
     return value;
   }
 
@@ -47,7 +47,7 @@ class Fields {
     const Json* value = needed ? Need(name) : Take(name);
     std::uint64_t number = otherwise;
     if (value != nullptr && (!value->GetUint(&number) || number > most)) {
-      Wrong(name, absl::StrCat("a whole number of at most ", most));
+      Wrong(name, absl::StrCat("an integer from 0 to ", most));
       return otherwise;
     }
     return number;
@@ -135,12 +135,13 @@ class Reader {
             absl::StrCat("line ", number, ": ", problem));
       }
     }
-    if (!started_) return absl::InvalidArgumentError("line 1: no header");
+    if (!started_) return absl::InvalidArgumentError("line 1: missing header");
     if (lines_announced_ && lines_ != *lines_announced_) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "the header announces ", *lines_announced_, " lines and ", lines_,
-          lines_ < *lines_announced_ ? " follow: the end is missing"
-                                     : " follow: there are too many"));
+      return absl::InvalidArgumentError(
+          absl::StrCat(lines_ < *lines_announced_ ? "the file is truncated"
+                                                  : "the file has extra lines",
+                       ": expected ", *lines_announced_,
+                       " after the header, found ", lines_));
     }
     history_.Seal();
     return std::move(history_);
@@ -192,7 +193,8 @@ class Reader {
     } else if (json->Find("holds") != nullptr) {
       Holds(&fields);
     } else if (version_ < 6 || !ReadLineOfVersion6(*json, &fields)) {
-      return "none of op, scan, txn, fault, node_event, role, final, owners, "
+      return "unknown line type; expected one of op, scan, txn, fault, "
+             "node_event, role, final, owners, "
              "replica, holds, exchange, requirements, message";
     }
     return fields.Done();
@@ -208,7 +210,8 @@ class Reader {
         fields->Wrong(hex_name, "hex digits");
       }
     }
-    if (hex->text.size() % 2 != 0) fields->Wrong(hex_name, "whole bytes");
+    if (hex->text.size() % 2 != 0)
+      fields->Wrong(hex_name, "an even number of hex digits");
     std::string bytes;
     for (std::size_t i = 0; !fields->failed() && i < hex->text.size(); i += 2) {
       unsigned char byte = 0;
@@ -229,7 +232,7 @@ class Reader {
   Moment Begin(Slice id, Fields* fields, Call* call) {
     call->op_id = fields->Uint(id, kAny64);
     if (call->op_id == 0 || !seen_.insert(call->op_id).second) {
-      fields->Wrong(id, "a number other than 0, given to no other operation");
+      fields->Wrong(id, "a unique nonzero number");
     }
     call->client = static_cast<std::uint32_t>(fields->Uint("client", kAny32));
     const Moment at = fields->Time("call");
@@ -246,7 +249,8 @@ class Reader {
                   const Complete& complete) {
     if (outcome != Outcome::kUnknown) {
       const Moment back = fields->Time("return");
-      if (back.seq < call.seq) fields->Fail("it returns before its call");
+      if (back.seq < call.seq)
+        fields->Fail("the operation returns before its call");
       complete(back);
     } else if (const auto ns = fields->Ns("gave_up", false, kNeverNs);
                ns != kNeverNs) {
@@ -303,7 +307,7 @@ class Reader {
     Each(fields, "keys", [&](Fields* key) {
       TxnAccess& access = txn.accesses.emplace_back();
       access.key = Key(key);
-      if (!keys.insert(access.key).second) key->Fail("a key is listed twice");
+      if (!keys.insert(access.key).second) key->Fail("duplicate key");
       access.reads = key->Take("saw") != nullptr;
       if (access.reads) access.seen = key->Uint("saw", kAny64);
       access.expired = key->Bool("expired", false, false);
@@ -532,7 +536,8 @@ class Reader {
     fault.stop_ns = fields->Ns("stop", false, kNeverNs);
     fault.effective = fields->Bool("effective", true, false);
     fault.effect = fields->Printable("effect", false);
-    if (fault.stop_ns < fault.start_ns) fields->Fail("stops before it starts");
+    if (fault.stop_ns < fault.start_ns)
+      fields->Fail("the fault stops before it starts");
     history_.AddFault(std::move(fault));
   }
 
@@ -563,7 +568,7 @@ class Reader {
 
   void Final(Fields* fields) {
     FinalState& final_state = history_.final_state();
-    if (final_state.recorded) fields->Fail("a second final state");
+    if (final_state.recorded) fields->Fail("duplicate final state");
     final_state.recorded = fields->Bool("final", true, true);
     final_state.healed_ns = fields->Ns("healed", true, 0);
     final_state.converged_ns = fields->Ns("converged", false, kNeverNs);
@@ -604,7 +609,7 @@ class Reader {
     if (entry.found) entry.digest = fields->Hex("value", true);
     std::vector<FinalReplica>& replicas = history_.final_state().replicas;
     if (replicas.empty() || replicas.back().node != node) {
-      fields->Fail("not below the line of its replica");
+      fields->Fail("this line must follow the line of its replica");
       return;
     }
     replicas.back().entries.push_back(entry);

@@ -65,7 +65,7 @@ absl::Status ReadEventType(const Edn* member, std::uint32_t line,
       ParseEventType(member->text, out)) {
     return absl::OkStatus();
   }
-  return LineError(line, ":type must be :invoke :ok :fail or :info");
+  return LineError(line, ":type must be :invoke, :ok, :fail or :info");
 }
 
 bool IsNemesis(const Edn* process) {
@@ -112,16 +112,17 @@ absl::StatusOr<PairedEvent> EventPairing::Add(EventType type, Slice process,
                            what...));
   };
   if (call && !first) {
-    return error(" calls again; its call of line ", open.line,
-                 " is still open");
+    return error(" invokes an operation while its call at line ", open.line,
+                 " is still pending");
   }
   if (!call && first && needs_call_) {
     return error(
-        " completes, but nothing is open; every operation needs its :invoke "
-        "event");
+        " has a completion without an invocation; every operation requires an "
+        ":invoke event");
   }
   if (!first && f != open.f && !f.empty() && !open.f.empty()) {
-    return error(" completes another :f than line ", open.line, " called");
+    return error(" completes with a different :f than its call at line ",
+                 open.line);
   }
   if (first) open = {.line = line, .op = ops_++, .f = std::string(f)};
   if (!call) open.line = 0;
@@ -177,11 +178,12 @@ absl::StatusOr<std::vector<double>> EventPairing::Times() const {
       if (!event.time || event.time < before) {
         return LineError(
             event.line,
-            absl::StrCat(
-                event.time ? "the :time of this process goes back" : "no :time",
-                ", so the events cannot be sorted",
-                contradiction_.empty() ? "" : ", although ", contradiction_,
-                "; if the lines are in order, give --sort-by lines"));
+            absl::StrCat(event.time ? "the :time of this process decreases"
+                                    : "missing :time",
+                         ", so the events cannot be sorted",
+                         contradiction_.empty() ? "" : ", although ",
+                         contradiction_,
+                         "; if the lines are in order, pass --sort-by lines"));
       }
       before = event.time;
     }
@@ -247,21 +249,21 @@ absl::StatusOr<EventOrdering> EventPairing::Finish(EventOrder order) const {
       notes.push_back(absl::StrCat(
           contradiction_,
           ", so the check orders the events by :time; if the clocks of the "
-          "clients differ and the lines are in order, give --sort-by lines"));
+          "clients differ and the lines are in order, pass --sort-by lines"));
     }
   } else if (choose && ListedByProcess()) {
     ordering.real_time = RealTime::kUnknown;
     ordering.positions = Positions(Progress());
     notes.push_back(
-        "the order in real time is not known, because the file lists one "
-        "process after the other and has no :time; if they really ran in "
-        "turn, give --sort-by lines");
+        "the real-time order is unknown, because the file lists one process "
+        "after another and has no :time; if they ran sequentially, pass "
+        "--sort-by lines");
   }
   for (std::uint32_t i = 0; i < std::min<std::size_t>(left_out_.size(), 8);
        ++i) {
     notes.push_back(absl::StrCat(
         "the operations with :f :", PrintableText(left_out_.Text(i)),
-        " were left out"));
+        " were skipped"));
   }
   if (without_call_ > 0) {
     notes.push_back(absl::StrCat(

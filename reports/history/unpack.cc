@@ -22,7 +22,7 @@ absl::Status Damaged(Slice packer) {
 
 absl::Status TooLong(std::size_t most) {
   return absl::InvalidArgumentError(
-      absl::StrCat("unpacked, the file is longer than ", most, " bytes"));
+      absl::StrCat("the decompressed file exceeds ", most, " bytes"));
 }
 
 // A gzip file may have several members, one after the other.
@@ -30,7 +30,8 @@ absl::StatusOr<std::string> Gunzip(Slice packed, std::size_t most) {
   constexpr int kGzipOnly = 16 + MAX_WBITS;
   z_stream stream{};
   if (inflateInit2(&stream, kGzipOnly) != Z_OK) {
-    return absl::ResourceExhaustedError("no memory to unpack the file");
+    return absl::ResourceExhaustedError(
+        "out of memory while decompressing the file");
   }
   const std::unique_ptr<z_stream, int (*)(z_stream*)> end(&stream, inflateEnd);
   std::string text;
@@ -86,14 +87,17 @@ struct Foreign {
 };
 constexpr Foreign kForeign[] = {
     {{"\xff\xfe", 2},
-     "the file is UTF-16, and histories are UTF-8; convert it: iconv -f UTF-16 "
+     "the file is UTF-16, but histories must be UTF-8; convert it: iconv -f "
+     "UTF-16 "
      "-t UTF-8"},
     {{"\xfe\xff", 2},
-     "the file is UTF-16, and histories are UTF-8; convert it: iconv -f UTF-16 "
+     "the file is UTF-16, but histories must be UTF-8; convert it: iconv -f "
+     "UTF-16 "
      "-t UTF-8"},
-    {{"\xfd\x37zXZ", 5}, "the file is compressed with xz; unpack it: xz -d"},
-    {{"BZh", 3}, "the file is compressed with bzip2; unpack it: bzip2 -d"},
-    {{"PK\x03\x04", 4}, "the file is a zip archive; unpack it: unzip"},
+    {{"\xfd\x37zXZ", 5},
+     "the file is compressed with xz; decompress it: xz -d"},
+    {{"BZh", 3}, "the file is compressed with bzip2; decompress it: bzip2 -d"},
+    {{"PK\x03\x04", 4}, "the file is a zip archive; extract it: unzip"},
 };
 
 // UTF-16 without a byte order mark: every second byte of plain text is zero.

@@ -1,10 +1,11 @@
 #include "reports/render/check_lines.h"
 
-#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "reports/history/utf8.h"
+#include "reports/report/check_labels.h"
 
 namespace wringer::reports {
 namespace {
@@ -12,58 +13,30 @@ namespace {
 constexpr std::size_t kNameColumns = 28;
 constexpr Slice kNotGuaranteed = "not guaranteed";
 
-// The name of a check says what must hold. Beside a failure, most such names
-// would state the opposite of what happened.
-Slice FailureName(Slice name) {
-  constexpr std::pair<Slice, Slice> kFailures[] = {
-      {"linearizable", "not linearizable"},
-      {"no acknowledged write lost", "acknowledged writes lost"},
-      {"no phantom value", "phantom values"},
-      {"each request at most once", "request applied twice"},
-      {"converges", "does not converge"},
-      {"scans see one point in time", "inconsistent scans"},
-      {"no money appears or disappears", "account sum changed"},
-      {"a lock has one user at a time", "a lock had two users"},
-      {"values expire on time", "wrong expiry"},
-      {"survives", "does not survive"},
-      {"becomes idle", "does not become idle"},
-      {"serves requests", "does not serve"},
-      {"recovers after faults", "does not recover"},
-      {"nodes recover", "a node did not recover"},
-      {"ready in time", "ready too late"},
-      {"recovers in time", "slow recovery"},
-      {"available", "unavailable"},
-      {"detectors agree", "detectors disagree"},
-      {"no unexpected halt", "unexpected halt"}};
-  for (const auto& [holds, fails] : kFailures) {
-    if (holds == name) return fails;
-  }
-  return name;
-}
-
 std::string Line(const CheckResult& result, const Style& style) {
+  const CheckLabels labels = CheckLabelsOf(result);
   switch (result.status) {
     case CheckStatus::kHolds:
-      return CheckLine(LineSign::kHolds, result.name, result.summary, "",
+      return CheckLine(LineSign::kHolds, labels.held, result.summary, "",
                        style);
     case CheckStatus::kViolated:
       if (result.guaranteed) {
-        return CheckLine(LineSign::kViolated, result.name, result.summary,
+        return CheckLine(LineSign::kViolated, labels.violated, result.summary,
                          result.is_limit ? "EXPECTATION" : "SAFETY", style);
       }
-      return CheckLine(LineSign::kNeutral, result.name, result.summary,
+      return CheckLine(LineSign::kNeutral, labels.violated, result.summary,
                        kNotGuaranteed, style);
     case CheckStatus::kInconclusive:
       return CheckLine(
           result.guaranteed ? LineSign::kWarning : LineSign::kNeutral,
-          result.name,
+          labels.property,
           absl::StrCat("undecided: ",
                        result.notes.empty() ? "" : result.notes[0]),
           "INCONCLUSIVE", style);
     case CheckStatus::kNotApplicable:
       break;
   }
-  return CheckLine(LineSign::kNeutral, result.name,
+  return CheckLine(LineSign::kNeutral, labels.property,
                    absl::StrCat("not checked: ", result.summary), "", style);
 }
 
@@ -82,21 +55,20 @@ std::string CheckLine(LineSign sign, Slice name, Slice text, Slice verdict,
     look = {style.Sign("\u2717", "x"), Color::kBad};
   }
   if (sign == LineSign::kWarning) look = {"!", Color::kWarn};
-  if (sign == LineSign::kViolated || verdict == kNotGuaranteed) {
-    name = FailureName(name);
-  }
   const std::size_t room = style.Columns() - kNameColumns - 5 - verdict.size();
+  const std::string indent(kNameColumns + 5, ' ');
   std::string line = absl::StrCat("  ", style.Paint(look.color, look.sign), " ",
-                                  PadRight(name, kNameColumns), " ");
-  // The verdict stays at the end of the first line; long text wraps below it.
+                                  PadRight(name, kNameColumns));
+  // A name that is wider than its column gets a line of its own.
+  line += Utf8Columns(name) > kNameColumns ? "\n" + indent : " ";
+  // The verdict ends the last line, so that it does not split a sentence.
   const std::vector<std::string> lines = Fold(text, room - 1);
-  absl::StrAppend(&line, PadRight(lines[0], room),
-                  style.Paint(look.color, verdict));
-  line = std::string(absl::StripTrailingAsciiWhitespace(line));
-  for (std::size_t i = 1; i < lines.size(); ++i) {
-    absl::StrAppend(&line, "\n", std::string(kNameColumns + 5, ' '), lines[i]);
+  for (std::size_t i = 0; i + 1 < lines.size(); ++i) {
+    absl::StrAppend(&line, lines[i], "\n", indent);
   }
-  return absl::StrCat(line, "\n");
+  absl::StrAppend(&line, PadRight(lines.back(), room),
+                  style.Paint(look.color, verdict));
+  return absl::StrCat(absl::StripTrailingAsciiWhitespace(line), "\n");
 }
 
 std::string CheckLines(const std::vector<CheckResult>& results,

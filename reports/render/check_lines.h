@@ -1,8 +1,8 @@
 // One line for each check:
 //
 //   ✓ linearizable                64 keys
-//   ✗ no acknowledged write lost  3 of 811 acknowledged writes        SAFETY
-//   ! converges                   undecided: ...                INCONCLUSIVE
+//   ✗ acknowledged writes lost    3 of 811 acknowledged writes        SAFETY
+//   ! convergence                 undecided: ...                INCONCLUSIVE
 #ifndef WR_REPORTS_RENDER_CHECK_LINES_H_
 #define WR_REPORTS_RENDER_CHECK_LINES_H_
 

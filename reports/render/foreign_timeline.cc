@@ -145,8 +145,8 @@ class Drawing {
       axis.resize(column, ' ');
       axis.append(number);
     }
-    return absl::StrCat("  ", PadRight("line of the file", kNameRoom), "  ",
-                        axis, "\n");
+    return absl::StrCat("  ", PadRight("line number", kNameRoom), "  ", axis,
+                        "\n");
   }
 
   const std::vector<Stretch> lanes_;

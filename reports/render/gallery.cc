@@ -26,30 +26,30 @@ const std::vector<Topic>& Topics() {
        "When is an acknowledged write really safe?",
        1,
        {"durability", "failover", "semi-sync"}},
-      {"Old answers",
+      {"Stale reads",
        "What may a client read?",
        4,
        {"reads", "staleness", "visibility"}},
       {"Two leaders",
-       "Who decides, if nodes do not see each other?",
+       "Which node leads during a network partition?",
        5,
        {"split-brain", "config", "detector"}},
       {"Clocks", "What if clocks are wrong?", 6, {"clocks", "lease"}},
       {"Disks",
-       "What if a disk forgets, lies or is full?",
+       "What if a disk loses writes, corrupts data or fills up?",
        2,
        {"disk", "wal", "storage", "lsm"}},
-      {"No leader at all",
+      {"Leaderless replication",
        "What do quorums guarantee?",
        3,
        {"quorum", "hints", "deletes", "abd"}},
-      {"Nodes come and go",
+      {"Membership changes",
        "How does a cluster change its members?",
        7,
        {"membership", "scale", "swim"}},
-      {"Data moves", "How do groups share the keys?", 8, {"shards"}},
+      {"Sharding", "How are keys distributed across groups?", 8, {"shards"}},
       {"Transactions", "What do isolation levels allow?", 9, {"transactions"}},
-      {"Elections and logs", "What keeps the logs equal?", 0, {}}};
+      {"Elections and logs", "What keeps the logs consistent?", 0, {}}};
   return *topics;
 }
 
@@ -141,12 +141,13 @@ std::string GalleryPage(const std::vector<GalleryItem>& items) {
   }
   return FilledTemplate(
       "<title>Gallery of failures</title>",
-      absl::StrCat("<main class=\"gallery\">\n<header><h1>What can go wrong "
-                   "with a replicated database</h1>\n<p>",
-                   items.size(),
-                   " runs, one effect each. Each run repeats exactly.</p>\n"
-                   "<nav aria-label=\"Topics\">\n",
-                   index, "</nav></header>\n", sections, "</main>\n"));
+      absl::StrCat(
+          "<main class=\"gallery\">\n<header><h1>What can go wrong "
+          "with a replicated database</h1>\n<p>",
+          items.size(),
+          " examples, each showing one effect. Every run is reproducible.</p>\n"
+          "<nav aria-label=\"Topics\">\n",
+          index, "</nav></header>\n", sections, "</main>\n"));
 }
 
 }  // namespace wringer::reports

@@ -53,7 +53,7 @@ std::string NodeLogHtml(const ReportSequence::NodeLog& log) {
                     "\n");
   }
   const std::string title =
-      absl::StrCat("The log of ", log.node, ": ", log.line_count,
+      absl::StrCat("Log of ", log.node, ": ", log.line_count,
                    log.line_count == 1 ? " line" : " lines");
   return absl::StrCat("<details class=\"text\">", InTag("summary", title),
                       InTag("pre", text), "</details>\n");
@@ -79,8 +79,7 @@ std::string SectionHtml(const ReportSection& section) {
 std::string SequenceSections(const ReportSequence& sequence) {
   std::string out;
   if (!sequence.proof.empty()) {
-    out =
-        "<section style=\"margin-top:16px\"><h2>Why that is wrong</h2>\n<ol>\n";
+    out = "<section style=\"margin-top:16px\"><h2>Explanation</h2>\n<ol>\n";
     for (const std::string& sentence : sequence.proof) {
       absl::StrAppend(&out, InTag("li", sentence), "\n");
     }
@@ -111,7 +110,7 @@ std::string Download(const RunReport& r) {
       "\">Download the scenario</a> with its seed and all settings. "
       "<code>",
       HtmlEscaped(program),
-      " run scenario.toml</code> repeats this run.</p>\n");
+      " run scenario.toml</code> reproduces this run.</p>\n");
 }
 
 // True if the run passes although it breaks a rule. The headline then says that
@@ -190,7 +189,7 @@ std::string StoryElement(const ReportStory& story, bool open) {
   }
   absl::StrAppend(&out, "</ol>\n");
   if (!story.rule.empty()) {
-    absl::StrAppend(&out, "<p class=\"note\"><b>Rule broken:</b> ",
+    absl::StrAppend(&out, "<p class=\"note\"><b>Violated property:</b> ",
                     Prose(story.rule), "</p>");
   }
   if (!story.other_faults.empty()) {
@@ -221,7 +220,7 @@ std::string Observations(const ReportCauses& causes) {
 std::string Remedies(const ReportCauses& causes) {
   if (causes.remedies.empty()) return "";
   std::string out =
-      "<section class=\"remedies\"><h2>What would have helped</h2>\n"
+      "<section class=\"remedies\"><h2>Possible fixes</h2>\n"
       "<p class=\"note\">The run was repeated with other settings. Each of "
       "these changes "
       "prevented the violation:</p>\n<ul>\n";
@@ -234,7 +233,7 @@ std::string Remedies(const ReportCauses& causes) {
 }
 
 std::string Evidence(const RunReport& r) {
-  std::string out = "<h2>Why you can trust this result</h2>\n<ol>\n";
+  std::string out = "<h2>Evidence for this result</h2>\n<ol>\n";
   for (std::size_t i = 0; i < r.evidence.size(); ++i) {
     const ReportEvidence& one = r.evidence[i];
     absl::StrAppend(&out, "<li class=\"event\">",
@@ -245,8 +244,7 @@ std::string Evidence(const RunReport& r) {
   }
   absl::StrAppend(&out, "</ol>\n");
   if (!r.limits.empty()) {
-    absl::StrAppend(&out,
-                    "<p class=\"note\"><b>What this run does not show:</b> ",
+    absl::StrAppend(&out, "<p class=\"note\"><b>Limitations:</b> ",
                     HtmlEscaped(r.limits), "</p>\n");
   }
   return out;
@@ -377,7 +375,7 @@ std::string Anomalies(const RunReport& r) {
     if (story.picture.rows.empty()) continue;
     absl::StrAppend(&out, "<details class=\"finding\"",
                     out.empty() ? " open" : "", "><summary>",
-                    Element("h2", "", "The transactions of " + story.kind),
+                    Element("h2", "", "Transactions involved in " + story.kind),
                     "</summary>\n", TxnFigure(story.picture), "</details>\n");
   }
   return out;
@@ -416,7 +414,7 @@ std::string CheckRow(const ReportCheck& check) {
                            : bad                                   ? "\u2717"
                                                                    : "\u00b7";
   static constexpr const char* kResults[] = {"<b>holds</b>", "<b>violated</b>",
-                                             "<b>not decided</b>", ""};
+                                             "<b>undecided</b>", ""};
   std::string result = kResults[check.result];
   if (!check.summary.empty()) {
     absl::StrAppend(&result, result.empty() ? "" : ": ", Prose(check.summary));
@@ -446,7 +444,7 @@ std::string Checks(const RunReport& r) {
   StableSortBy(order, [](const ReportCheck* check) { return Rank(*check); });
   std::string out =
       "<h2 id=\"checks\">Checks</h2>\n<table aria-labelledby=\"checks\">"
-      "<thead><tr><td></td><th>Guarantee</th><th>Result</th><th class=\"r\">"
+      "<thead><tr><td></td><th>Property</th><th>Result</th><th class=\"r\">"
       "Checked</th></tr></thead>\n<tbody>\n";
   for (const ReportCheck* check : order)
     absl::StrAppend(&out, CheckRow(*check));
@@ -470,7 +468,7 @@ std::string FaultRow(const ReportFault& fault, std::size_t place) {
       "<tr><td><button type=\"button\" class=\"link\" data-fault=\"", place,
       "\">", HtmlEscaped(fault.title), "</button></td><td class=\"t\">",
       HtmlEscaped(fault.id), "</td><td class=\"when\">", when, "</td><td>",
-      fault.effective() || !fault.fired() ? "" : "<b>nothing:</b> ",
+      fault.effective() || !fault.fired() ? "" : "<b>none:</b> ",
       HtmlEscaped(fault.outcome),
       fault.need == ReportFault::kNotTested ? "" : ".", kNeeds[fault.need],
       "</td></tr>\n");
@@ -489,7 +487,7 @@ std::string Faults(const RunReport& r) {
   std::string out = absl::StrCat(
       "<h2 id=\"faults\">Faults: ", effective, " of ", planned,
       " had an effect</h2>\n<table aria-labelledby=\"faults\"><thead><tr>"
-      "<th>Fault</th><th>Name</th><th>When</th><th>What it changed</th></tr>"
+      "<th>Fault</th><th>Name</th><th>When</th><th>Effect</th></tr>"
       "</thead>\n<tbody>\n");
   for (std::size_t i = 0; i < r.faults.size(); ++i) {
     absl::StrAppend(&out, FaultRow(r.faults[i], i));
@@ -521,7 +519,7 @@ std::string Figures(const RunReport& r) {
   const std::pair<const char*, std::string> rows[] = {
       {"Operations",
        absl::StrCat(CountText(r.called), ": ", CountText(r.answered),
-                    " answered, ", CountText(r.failed), " failed, ",
+                    " succeeded, ", CountText(r.failed), " failed, ",
                     CountText(r.unknown), " with an unknown outcome")},
       {"Simulated time", DurationText(r.boot_ns + r.end_ns)},
       {"Events", CountText(r.events)},
@@ -530,7 +528,7 @@ std::string Figures(const RunReport& r) {
       {"Digest", DigestText(r.digest)},
       {"Compiler", r.compiler},
       {"Data",
-       "The command above also writes what this page shows: --json, --history "
+       "To export this data, add to the command above: --json, --history "
        "FILE (FILE.edn for Jepsen's checkers), --perfetto FILE"}};
   std::string out =
       "<h2 id=\"run\">Run</h2>\n<table aria-labelledby=\"run\">"

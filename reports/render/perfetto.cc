@@ -134,7 +134,7 @@ std::string NameOf(const RunReport& report, const ReportOperation& op) {
     return absl::StrCat(kKinds[op.kind], " ", key, " v", op.id);
   }
   return op.outcome != ReportOperation::kOk ? absl::StrCat("get ", key)
-         : op.seen == 0 ? absl::StrCat("get ", key, ": nothing")
+         : op.seen == 0 ? absl::StrCat("get ", key, ": not found")
                         : absl::StrCat("get ", key, ": v", op.seen);
 }
 
@@ -142,7 +142,7 @@ std::string NameOf(const RunReport& report, const ReportOperation& op) {
 const char* NameOf(SceneMessage::Kind kind) {
   static constexpr const char* kNames[] = {
       "message",        "heartbeat", "entries",      "acknowledgement",
-      "rejection",      "request",   "answer",       "refusal",
+      "rejection",      "request",   "response",     "refusal",
       "vote request",   "vote",      "refused vote", "snapshot",
       "write",          "stored",    "read",         "value",
       "config message", "shard move"};
@@ -209,8 +209,7 @@ void WriteClients(const RunReport& report, Writer* out) {
   static constexpr const char* kOutcomes[] = {"ok", "failed", "unknown"};
   const std::uint64_t group = out->Track(0, "clients");
   if (!report.left_out.empty()) {
-    out->Slice(out->Track(group, "left out"), 0, report.end_ns,
-               report.left_out);
+    out->Slice(out->Track(group, "omitted"), 0, report.end_ns, report.left_out);
   }
   std::map<std::uint32_t, std::vector<ClientTrack>> clients;
   for (const ReportOperation& op : report.operations) {
@@ -222,7 +221,7 @@ void WriteClients(const RunReport& report, Writer* out) {
       const std::string name = op.client <= report.clients
                                    ? absl::StrCat("client ", op.client)
                                : op.end_ns == 0 ? "preload"
-                                                : "checks after the run";
+                                                : "final checks";
       track = tracks.insert(track, {.id = out->Track(group, name)});
     }
     track->busy_until_ns = op.end_ns;
@@ -241,7 +240,7 @@ void WriteLoad(const RunReport& report, Writer* out) {
   constexpr std::int64_t kSecond = 1'000'000'000;
   if (report.bucket_ns <= 0) return;
   const std::uint64_t group = out->Track(0, "load");
-  const std::uint64_t answered = out->Track(group, "answered", "op/s");
+  const std::uint64_t answered = out->Track(group, "succeeded", "op/s");
   const std::uint64_t failed = out->Track(group, "failed", "op/s");
   const std::uint64_t p50 = out->Track(group, "latency p50", "ns");
   const std::uint64_t p99 = out->Track(group, "latency p99", "ns");

@@ -51,11 +51,11 @@ std::string ShardsText(const RunReport& run) {
       if (!had || shard.from_ns == 0) continue;
       absl::StrAppend(&moves, "            ",
                       PadRight(MomentText(shard.from_ns), 11), shard.keys,
-                      " goes from group ", old.group, " to group ", shard.group,
-                      "\n");
+                      " moves from group ", old.group, " to group ",
+                      shard.group, "\n");
     }
   }
-  return absl::StrCat("  shards    ", now, " in the end",
+  return absl::StrCat("  shards    ", now, " at the end",
                       moves.empty() ? "; none moved\n" : "\n", moves);
 }
 
@@ -84,19 +84,17 @@ std::string FiguresText(const CheckedRun& checked,
   }
   out += "\n";
   absl::StrAppend(&out, "  clients   ", CountText(run.called),
-                  " operations: ", CountText(run.answered), " ok, ",
-                  CountText(run.failed), " failed, ", CountText(run.unknown),
-                  " outcome unknown\n",
+                  run.called == 1 ? " operation: " : " operations: ",
+                  CountText(run.answered), " ok, ", CountText(run.failed),
+                  " failed, ", CountText(run.unknown), " outcome unknown\n",
                   CurvesText(run, checked.history, style));
   const FaultCounts faults = Count(run.faults);
   if (faults.planned > 0) {
-    absl::StrAppend(&out, "  faults    ", faults.planned, " planned, ",
-                    faults.fired, " fired, ", faults.effective,
-                    " had an effect",
-                    faults.masked > 0
-                        ? absl::StrCat(", ", faults.masked, " changed nothing")
-                        : "",
-                    options.ledger ? "" : "  (--ledger)", "\n");
+    absl::StrAppend(
+        &out, "  faults    ", faults.planned, " planned, ", faults.fired,
+        " fired, ", faults.effective, " had an effect",
+        faults.masked > 0 ? absl::StrCat(", ", faults.masked, " masked") : "",
+        options.ledger ? "" : "  (--ledger)", "\n");
   }
   absl::StrAppend(&out, ShardsText(run), MembersText(run));
   if (options.verbose) {
@@ -106,8 +104,8 @@ std::string FiguresText(const CheckedRun& checked,
   }
   if (run.judged < run.with_guarantee) {
     absl::StrAppend(&out, "  checked   ", CountText(run.judged), " of ",
-                    CountText(run.with_guarantee), " answers; ", run.not_judged,
-                    "\n");
+                    CountText(run.with_guarantee), " responses; ",
+                    run.not_judged, "\n");
   }
   return out;
 }
@@ -152,10 +150,15 @@ std::string LedgerText(const std::vector<ReportFault>& ledger,
 
 // Returns the finding to explain: the first violation of a guarantee of the
 // design. If there is none and the scenario expects a violation, returns the
-// first finding of any check.
+// first finding of that kind, or else of any check.
 const Finding* FindingToTell(const CheckedRun& run) {
   const Finding* finding = FirstFinding(run.checks);
   if (finding != nullptr || run.report.expected.empty()) return finding;
+  for (const CheckResult& check : run.checks) {
+    for (const Finding& one : check.findings) {
+      if ("safety/" + one.kind == run.report.expected) return &one;
+    }
+  }
   for (const CheckResult& check : run.checks) {
     if (!check.findings.empty()) return &check.findings[0];
   }
@@ -174,6 +177,41 @@ const char* ResultName(ReportFault::Result result) {
       break;
   }
   return "idle";
+}
+
+// Names the first safety rules that a passing run violated; "" if none.
+std::string AllowedViolationsText(const RunReport& run) {
+  constexpr std::size_t kMaxNames = 2;
+  std::vector<std::string> ids;
+  for (const ReportRule& rule : run.rules) {
+    if (rule.status == "violated" && rule.id.starts_with("safety/") &&
+        !absl::c_linear_search(ids, rule.id)) {
+      ids.push_back(rule.id);
+    }
+  }
+  std::string text;
+  for (std::size_t i = 0; i < ids.size() && i < kMaxNames; ++i) {
+    absl::StrAppend(&text, i == 0 ? "allowed violations: " : ", ", ids[i]);
+  }
+  if (ids.size() > kMaxNames) {
+    absl::StrAppend(&text, " +", ids.size() - kMaxNames);
+  }
+  return text;
+}
+
+// The first reason for which a run is inconclusive; "" if none is known.
+std::string InconclusiveText(const RunReport& run) {
+  for (const VerdictLine& line : run.lines) {
+    if (line.word != "INCONCLUSIVE") continue;
+    return absl::StrCat(line.name, ": ",
+                        line.text.substr(0, line.text.find('\n')));
+  }
+  for (const ReportRule& rule : run.rules) {
+    if (rule.status == "undecided" && rule.waiver.empty()) {
+      return absl::StrCat(rule.id, " is undecided");
+    }
+  }
+  return "";
 }
 
 void WriteVerdict(const RunReport& run, JsonWriter* json) {
@@ -234,7 +272,7 @@ std::string RunText(const CheckedRun& run, const RunTextOptions& options,
   absl::StrAppend(&out, CheckLines(run.checks, style));
   for (const VerdictLine& line : report.lines) {
     absl::StrAppend(
-        &out, CheckLine(line.sign, line.name, line.text, line.word, style));
+        &out, CheckLine(line.sign, line.label(), line.text, line.word, style));
   }
   for (const std::string& halt : report.halts) {
     absl::StrAppend(&out, "  ! halted: ", halt.substr(0, halt.find('\n')),
@@ -263,10 +301,11 @@ std::string RunEnding(const RunReport& run, const Style& style) {
   } else if (run.verdict == ReportVerdict::kInconclusive) {
     color = Color::kWarn;
     word = "INCONCLUSIVE";
+    reason = InconclusiveText(run);
   } else if (run.stopped) {
     color = Color::kPlain;
     word = "STOPPED";
-    reason = absl::StrCat(run.expected.empty() ? "nothing broken"
+    reason = absl::StrCat(run.expected.empty() ? "no violations"
                           : run.expected_seen  ? "shows " + run.expected
                                               : "does not show " + run.expected,
                           " so far");
@@ -282,6 +321,8 @@ std::string RunEnding(const RunReport& run, const Style& style) {
       if (expected != run.violations.end()) {
         absl::StrAppend(&reason, ": ", expected->summary);
       }
+    } else {
+      reason = AllowedViolationsText(run);
     }
   } else {
     reason = absl::StrCat(run.expected, " was expected and did not appear");

@@ -89,13 +89,14 @@ void ShortenOperations(std::size_t most, RunReport* report) {
     places[i] = static_cast<std::int32_t>(kept.size());
     kept.push_back(report->operations[i]);
   }
-  absl::StrAppend(
-      &report->left_out, report->left_out.empty() ? "" : " ",
-      "To keep this file small, ", report->operations.size() - kept.size(),
-      " of ", report->operations.size(), " operations are not in it: only ",
-      reach == 0 ? "the last ones" : "those within " + DurationText(reach),
-      " of ", report->stories.empty() ? "a fault" : "the failure",
-      " are drawn one by one.");
+  absl::StrAppend(&report->left_out, report->left_out.empty() ? "" : " ",
+                  "To keep this file small, ",
+                  report->operations.size() - kept.size(), " of ",
+                  report->operations.size(), " operations are omitted: only ",
+                  reach == 0 ? "those closest to "
+                             : "those within " + DurationText(reach) + " of ",
+                  report->stories.empty() ? "a fault" : "the failure",
+                  " are shown individually.");
   report->operations = std::move(kept);
   Move(places, report);
 }

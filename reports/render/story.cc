@@ -138,11 +138,11 @@ class Story {
       case NodeEventKind::kDown:
         return "goes down";
       case NodeEventKind::kUp:
-        return "is up again";
+        return "restarts";
       case NodeEventKind::kPaused:
         return "is paused";
       case NodeEventKind::kResumed:
-        return "runs again";
+        return "resumes";
       default:
         return "";
     }
@@ -168,7 +168,7 @@ class Story {
 
 std::string Why(const Finding& finding, const Style& style) {
   std::string text =
-      absl::StrCat(style.Paint(Color::kBold, "Why that is wrong"), "\n");
+      absl::StrCat(style.Paint(Color::kBold, "Explanation"), "\n");
   for (std::size_t i = 0; i < finding.explanation.size(); ++i) {
     const std::string number = absl::StrCat("  ", i + 1, ". ");
     text.append(Folded(number, finding.explanation[i], style.Columns()));
@@ -226,7 +226,8 @@ std::string ForeignStoryText(const ForeignHistory& history,
   std::string text = count == 0 ? "" : Title(finding, style);
   const std::size_t skipped = count > kMaxOps ? count - kMaxOps : 0;
   if (skipped > 0) {
-    absl::StrAppend(&text, "  (", skipped, " earlier ones not shown)\n");
+    absl::StrAppend(&text, "  (", CountOf(skipped, "earlier operation"),
+                    " omitted)\n");
   }
   for (std::size_t i = skipped; i < count; ++i) {
     const ForeignOp& op = history.ops[finding.ops[i]];

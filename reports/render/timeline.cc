@@ -117,8 +117,9 @@ class Timeline {
     std::size_t shown = 0;
     for (const std::uint32_t client : clients) {
       if (++shown > kMaxClients) {
-        absl::StrAppend(text, "  (", clients.size() - kMaxClients,
-                        " more clients)\n");
+        absl::StrAppend(text, "  (",
+                        CountOf(clients.size() - kMaxClients, "more client"),
+                        ")\n");
         return;
       }
       Client(client, text);
@@ -281,8 +282,8 @@ class Timeline {
       Fault(fault, text);
     }
     if (shown > kMaxTimelineFaults) {
-      absl::StrAppend(text, "  (", shown - kMaxTimelineFaults,
-                      " more faults)\n");
+      absl::StrAppend(text, "  (",
+                      CountOf(shown - kMaxTimelineFaults, "more fault"), ")\n");
     }
   }
 

@@ -3,6 +3,7 @@ add_compile_options(${WR_RARE_FLAGS})
 wringer_library(
   reports_report
   SOURCES
+    check_labels.cc
     figures.cc
     from_history.cc
     node_lines.cc

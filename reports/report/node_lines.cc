@@ -38,7 +38,7 @@ std::vector<NodeLine> LinesOf(const RunReport& run, NodeValues values,
 std::vector<NodeLine> FewLines(std::vector<NodeLine> lines) {
   if (lines.size() <= kMaxLines) return lines;
   NodeLine greatest = std::move(lines.front());
-  greatest.name = absl::StrCat("greatest of ", lines.size(), " nodes");
+  greatest.name = absl::StrCat("max of ", lines.size(), " nodes");
   for (std::size_t i = 1; i < lines.size(); ++i) {
     for (std::size_t at = 0; at < greatest.values.size(); ++at) {
       greatest.values[at] = std::max(greatest.values[at], lines[i].values[at]);

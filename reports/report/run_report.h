@@ -33,10 +33,18 @@ enum class LineSign : std::uint8_t { kHolds, kViolated, kWarning, kNeutral };
 // "latency".
 struct VerdictLine {
   LineSign sign = LineSign::kHolds;
-  std::string name;
+  std::string name;  // the property, in neutral terms: "node recovery"
   std::string text;
   std::string word;  // "LIVENESS" or "INCONCLUSIVE", for example; may be empty
   bool of_oracle = false;
+  // What happened: "nodes recover" or "node did not recover". May be empty.
+  std::string outcome{};
+
+  // For the terminal. A violation is never labeled with the bare property.
+  std::string label() const {
+    if (!outcome.empty()) return outcome;
+    return sign == LineSign::kViolated ? name + " violated" : name;
+  }
 };
 
 // The result of one rule, for programs: the ids of sim/verdict/rules.
@@ -205,7 +213,7 @@ struct ReportStory {
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
   std::int32_t subject = kNoPlace;  // the write that the story is about
-  std::string wrong_word;           // label of the wrong answer: "old value"
+  std::string wrong_word;  // label of the wrong response: "stale value"
   std::vector<ReportStep> steps;
   std::vector<ReportCopy> copies;
   TxnPicture picture{};  // of an anomaly of transactions

@@ -111,7 +111,7 @@ class SequenceBuilder {
              .at_ns = message.ns,
              .text =
                  absl::StrCat("(", i - next, i - next == 1 ? " row" : " rows",
-                              " left out)")});
+                              " omitted)")});
       }
       next = i + 1;
       SequenceRow& row = sequence_.rows.emplace_back(RowOf(message));
@@ -134,7 +134,7 @@ class SequenceBuilder {
       if (fault.stop_ns <= last && fault.stop_ns > fault.start_ns) {
         ends.push_back({.kind = SequenceRow::kFault,
                         .at_ns = fault.stop_ns,
-                        .text = "end of the " + what});
+                        .text = "end of " + what});
       }
       if (fault.start_ns > last) continue;
       rows.push_back({.kind = SequenceRow::kFault,

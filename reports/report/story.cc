@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t kLeadersTold = 3;
 
-constexpr char kRuleBroken[] = "Rule broken: ";
+constexpr char kViolatedProperty[] = "Violated property: ";
 
 std::string Seen(const Operation& op) {
   return op.found || op.observed_tag == kInitialTag
@@ -33,7 +33,7 @@ std::string Capitalized(std::string sentence) {
 
 std::string Who(const Operation& op, std::uint32_t clients) {
   if (op.call_ns < 0) return "The preload";
-  if (op.client == 0 || op.client > clients) return "The check after the run";
+  if (op.client == 0 || op.client > clients) return "The final check";
   return absl::StrCat("Client ", op.client);
 }
 
@@ -56,25 +56,26 @@ std::string Sentence(const History& history, const Operation& op,
       break;
   }
   if (ok && !op.cas_succeeded) {
-    return absl::StrCat(client, " wants to replace ",
+    return absl::StrCat(client, " tries to replace ",
                         VersionText(op.expected_tag), " of ", key,
-                        " and is refused: the store has ", Seen(op));
+                        " and is refused: the key has ", Seen(op));
   }
   return absl::StrCat(client, " replaces ", VersionText(op.expected_tag),
-                      " of ", key, " by ", VersionText(op.op_id));
+                      " of ", key, " with ", VersionText(op.op_id));
 }
 
 // "n1 acknowledged it as leader of term 1, after 2.6 ms."
 std::string Answer(const History& history, const Operation& op) {
   if (op.outcome == Outcome::kUnknown) {
-    return "There was no response: it may take effect at any time, or never.";
+    return "There was no response, so the operation may take effect at any "
+           "time, or never.";
   }
   if (op.outcome == Outcome::kFail)
-    return "The client was told that it failed, so it must have no effect.";
+    return "The operation was reported as failed, so it must have no effect.";
   std::string text =
       op.node == 0 ? "It was" : std::string(history.name(op.node));
-  absl::StrAppend(&text, op.WriteAcknowledged() ? " acknowledged" : " answered",
-                  op.node != 0 && op.WriteAcknowledged() ? " it" : "");
+  absl::StrAppend(&text, op.WriteAcknowledged() ? " acknowledged" : " served",
+                  op.node != 0 ? " it" : "");
   if (const NodeEvent* role = RoleOfAnswer(history, op)) {
     absl::StrAppend(&text, " as ", NodeEventName(role->kind));
     const std::string term = TermText(*role);
@@ -97,10 +98,10 @@ std::string PlacesText(const Operation& read, const Operation& write) {
 std::string WrongWord(const std::string& kind) {
   if (kind == "phantom") return "never written";
   if (kind == "duplicate-apply") return "applied twice";
-  if (kind == "lost-update") return "one update lost";
-  if (kind == "wrong-refusal") return "wrongly refused";
-  if (kind == "dirty-read") return "older than what was seen";
-  return "fits no order";
+  if (kind == "lost-update") return "lost update";
+  if (kind == "wrong-refusal") return "incorrectly refused";
+  if (kind == "dirty-read") return "older than an earlier read";
+  return "not linearizable";
 }
 
 class Describer {
@@ -117,8 +118,8 @@ class Describer {
     story_.picture = finding_.picture;
     story_.wrong_word = WrongWord(finding_.kind);
     for (const std::string& sentence : finding_.explanation) {
-      if (absl::StartsWith(sentence, kRuleBroken)) {
-        story_.rule = sentence.substr(sizeof(kRuleBroken) - 1);
+      if (absl::StartsWith(sentence, kViolatedProperty)) {
+        story_.rule = sentence.substr(sizeof(kViolatedProperty) - 1);
         story_.rule[0] =
             absl::ascii_toupper(static_cast<unsigned char>(story_.rule[0]));
       }
@@ -164,10 +165,10 @@ class Describer {
       if (i == finding_.proof_op) {
         step.weight = ReportStep::kWrong;
         if (!op.Observes()) {
-          story_.wrong_word = "took its place";
+          story_.wrong_word = "replaced it";
         } else if (ReadsOlderVersion(history_, finding_)) {
-          story_.wrong_word = "old value";
-          absl::StrAppend(&step.text, op.found ? ", the old value" : "");
+          story_.wrong_word = "stale value";
+          absl::StrAppend(&step.text, op.found ? ", a stale value" : "");
           step.detail += PlacesText(op, history_.op(finding_.victim_op));
         }
       }
@@ -220,8 +221,9 @@ class Describer {
     }
     // After its first sentence, a divergence only names the writers.
     step.text = finding_.kind == "divergence" ? said[0]
-                : said.size() >= 2 ? Capitalized(said[said.size() - 2])
-                                   : "The replicas show it at the end.";
+                : said.size() >= 2
+                    ? Capitalized(said[said.size() - 2])
+                    : "The final state of the replicas shows the violation.";
     to_ = std::max(to_, step.at_ns);
     MoveToItsExchange(said.size() - 2, &step);
     from_ = std::min(from_, step.at_ns);
@@ -380,14 +382,12 @@ std::string WhatWasSeen(const History& history, const Finding& finding,
   std::string reader = Who(read, clients);
   reader[0] = absl::ascii_tolower(static_cast<unsigned char>(reader[0]));
   return absl::StrCat(
-      text, ". Later ", reader, " read ",
-      read.found ? absl::StrCat("the older value ", Seen(read))
+      text, ". Later, ", reader, " read ",
+      read.found ? absl::StrCat("the stale value ", Seen(read))
       : read.observed_tag != kInitialTag
           ? absl::StrCat(key, " and found ", Seen(read), " of an older delete")
-          : absl::StrCat(key, " and found nothing",
-                         write.kind == OpKind::kDelete
-                             ? ", not even the tombstone"
-                             : ""),
+          : absl::StrCat(key, " and found no value",
+                         write.kind == OpKind::kDelete ? " or tombstone" : ""),
       ".");
 }
 

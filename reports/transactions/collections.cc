@@ -17,6 +17,7 @@
 #include "absl/types/span.h"
 #include "reports/check/check_foreign.h"
 #include "reports/check/facts/collections.h"
+#include "reports/history/describe.h"
 #include "reports/history/op_pairing.h"
 #include "reports/history/utf8.h"
 
@@ -70,7 +71,7 @@ class CollectionChecker {
     result_.coverage = calls_.size();
     result_.steps = calls_.size();
     if (result_.summary.empty()) {
-      result_.summary = absl::StrCat(calls_.size(), " operations");
+      result_.summary = CountOf(calls_.size(), "operation");
     }
     Finish(&result_);
     return std::move(result_);
@@ -89,8 +90,8 @@ class CollectionChecker {
     if (value.IsNil() || value.IsSequence() || value.type == Edn::Type::kSet) {
       return absl::OkStatus();
     }
-    return LineError(call.line,
-                     absl::StrCat("a ", call.f, " returns a set or a vector"));
+    return LineError(call.line, absl::StrCat("a ", call.f,
+                                             " must return a set or a vector"));
   }
 
   void Add(const char* kind, const ForeignCall* call, std::string what,
@@ -102,7 +103,7 @@ class CollectionChecker {
       finding.Say(TextOf(*call), ".");
     }
     finding.Say(std::move(what));
-    finding.Say("Rule broken: ", rule, ".");
+    finding.Say("Violated property: ", rule, ".");
     result_.AddExample(std::move(finding));
   }
 
@@ -115,7 +116,8 @@ class CollectionChecker {
       if (call.f != "read" && call.f != "transfer") return Unknown(call);
       if (call.f != "read" || call.outcome != Outcome::kOk) continue;
       if (call.value.type != Edn::Type::kMap) {
-        return LineError(call.line, "a read returns {account balance, ...}");
+        return LineError(call.line,
+                         "a read must return {account balance, ...}");
       }
       ++reads;
       absl::int128 sum = 0;
@@ -125,20 +127,21 @@ class CollectionChecker {
         if (balance.IsNil()) {
           complete = false;
           Add("lost-balance", &call,
-              absl::StrCat("The account ",
+              absl::StrCat("Account ",
                            PrintableText(EdnText(call.value.items[i - 1])),
                            " has no balance: the database lost it."),
               "every account has a balance");
           continue;
         }
         if (balance.type != Edn::Type::kInteger) {
-          return LineError(call.line, "a balance is a whole number");
+          return LineError(call.line, "a balance must be an integer");
         }
         sum += balance.integer;
         if (balance.integer < 0) {
           Add("negative-balance", &call,
-              absl::StrCat("One account has ", balance.integer, "."),
-              "no balance is below 0");
+              absl::StrCat("An account has a balance of ", balance.integer,
+                           "."),
+              "no balance is negative");
         }
       }
       if (!complete) continue;
@@ -146,19 +149,20 @@ class CollectionChecker {
       if (sum == *total) continue;
       Add("changed-sum", &call,
           absl::StrFormat(
-              "Together they have %d; %s %d.", sum,
-              initial_ ? "they started with" : "the first read found", *total),
+              "The balances sum to %d, but %s %d.", sum,
+              initial_ ? "the initial sum was" : "the first read found",
+              *total),
           "the sum of all accounts never changes");
     }
     CheckAccounts();
-    result_.summary = absl::StrCat(reads, " reads of all accounts");
+    result_.summary = CountOf(reads, "read") + " of all accounts";
     if (reads == 0) SetUntested("no account was read", &result_);
     if (initial_ || !total) return absl::OkStatus();
     if (reads == 1)
       SetUntested("one read cannot show that the sum changed", &result_);
     result_.notes.push_back(
         absl::StrFormat("the check assumes that the sum of the first read, %d, "
-                        "is right; give the real sum with --initial",
+                        "is correct; pass the actual sum with --initial",
                         *total));
     return absl::OkStatus();
   }
@@ -239,7 +243,7 @@ class CollectionChecker {
     }
     if (taken_as_empty.empty()) return;
     result_.notes.push_back(absl::StrCat(
-        "accounts that some reads lack, which the check takes as empty: ",
+        "accounts missing from some reads, assumed to be empty: ",
         taken_as_empty.size(), ", such as ", *taken_as_empty.begin()));
   }
 
@@ -274,7 +278,7 @@ class CollectionChecker {
       if (value.type == Edn::Type::kInteger || call.outcome == Outcome::kFail) {
         return absl::OkStatus();
       }
-      return LineError(call.line, "the counter adds and reads whole numbers");
+      return LineError(call.line, "counter values must be integers");
     }
     if (out->kind == CallKind::kRead) {
       for (const Edn& item : value.items)
@@ -282,7 +286,7 @@ class CollectionChecker {
       return NeedElements(call);
     }
     if (call.f == "enqueue" && out->ok() && value.IsNil()) {
-      return LineError(call.line, "an enqueue needs a :value other than nil");
+      return LineError(call.line, "enqueue requires a non-nil :value");
     }
     // A dequeue of nil has found the queue empty.
     if (adds || !value.IsNil()) out->elements = {EdnText(value)};
@@ -310,8 +314,9 @@ class CollectionChecker {
     for (const CollectionCall& call : *calls) {
       if (call.kind == CallKind::kAdd) added.insert(call.elements.front());
     }
-    result_.summary = absl::StrCat(added.size(), " adds attempted, ",
-                                   found.size(), " elements in the last read");
+    result_.summary =
+        absl::StrCat(CountOf(added.size(), "add"), " attempted, ",
+                     CountOf(found.size(), "element"), " in the last read");
     if (found.empty()) SetUntested("nothing was added before a read", &result_);
     return absl::OkStatus();
   }
@@ -350,26 +355,27 @@ class CollectionChecker {
         Add("phantom", &read,
             absl::StrCat("No client added ", element,
                          " before this read returned."),
-            "the set has only what was added");
+            "the set contains only elements that were added");
         continue;
       }
       const ForeignCall& evidence = calls_[anomaly.evidence];
       if (anomaly.kind == AnomalyKind::kLost) {
         Add("lost-ack", &evidence,
             evidence.f == "add"
-                ? "The last read of the set does not have it."
-                : "The last read of the set no longer has " + element + ".",
-            "an element that was added stays");
+                ? "The last read of the set does not contain it."
+                : "The last read of the set no longer contains " + element +
+                      ".",
+            "an added element remains in the set");
         continue;
       }
       const std::string lack =
-          absl::StrCat("lacks ", element, ", although the ", evidence.f,
-                       " of line ", evidence.line, " had returned");
+          absl::StrCat("is missing ", element, ", although the ", evidence.f,
+                       " at line ", evidence.line, " had completed");
       if (collection_ == Collection::kLinearizableSet) {
-        Add("stale-read", &read, absl::StrCat("It ", lack, " before."),
-            "a read has every element that was in the set when it began");
+        Add("stale-read", &read, absl::StrCat("This read ", lack, "."),
+            "a read returns every element that was in the set when it began");
       } else if (stale++ == 0) {
-        example = absl::StrCat("the read of line ", read.line, " ", lack);
+        example = absl::StrCat("the read at line ", read.line, " ", lack);
       }
     }
     if (stale == 0) return;
@@ -390,18 +396,22 @@ class CollectionChecker {
     }
     for (const CounterRead& read : reads) {
       const SumRange allowed{start + read.fresh.low, start + read.fresh.high};
-      if (allowed.Has((*calls)[read.call].number)) continue;
-      Add("stale-read", &calls_[read.call],
-          absl::StrFormat("It must be from %d to %d.", allowed.low,
-                          allowed.high),
-          "a read counts what was added before it, and nothing that came "
-          "later");
+      const absl::int128 sum = (*calls)[read.call].number;
+      if (allowed.Has(sum)) continue;
+      Add(read.possible.Has(sum - start) ? "stale-read" : "wrong-sum",
+          &calls_[read.call],
+          allowed.low == allowed.high
+              ? absl::StrFormat("The expected value is %d.", allowed.low)
+              : absl::StrFormat("The expected value is between %d and %d.",
+                                allowed.low, allowed.high),
+          "a read includes all earlier adds and no later adds");
     }
-    result_.summary = absl::StrCat(reads.size(), " reads of the counter");
+    result_.summary = CountOf(reads.size(), "read") + " of the counter";
     if (start != initial_.value_or(0)) {
       if (result_.holds()) result_.status = CheckStatus::kInconclusive;
       result_.notes.push_back(absl::StrCat(
-          start, " was read before any add; if the counter started so, give ",
+          start,
+          " was read before any add; if that is the initial value, pass ",
           "--initial ", start));
     }
     if (reads.empty()) SetUntested("the counter was never read", &result_);
@@ -421,21 +431,21 @@ class CollectionChecker {
     if (facts.missing > 0 && facts.unknown_dequeues > 0) {
       result_.notes.push_back(absl::StrCat(
           "missing elements: ", facts.missing,
-          "; dequeues without a response, which may have taken one each: ",
+          "; dequeues without a response, which may have removed one each: ",
           facts.unknown_dequeues));
     }
     if (facts.missing > facts.unknown_dequeues && facts.unknown_drains > 0) {
       result_.status = CheckStatus::kInconclusive;
       result_.notes.push_back(
-          "elements are missing, but a drain without a response may have taken "
-          "them");
+          "elements are missing, but a drain without a response may have "
+          "removed them");
     }
     for (const ElementAnomaly& anomaly : facts.anomalies) {
       const std::string text = PrintableText(anomaly.element);
       if (anomaly.kind == AnomalyKind::kLost) {
         Add("lost-ack", &calls_[anomaly.add],
             text +
-                " was enqueued, and never dequeued, although the queue was "
+                " was enqueued but never dequeued, although the queue was "
                 "drained.",
             "every enqueued element is dequeued");
       } else if (anomaly.kind == AnomalyKind::kDuplicate) {
@@ -444,14 +454,14 @@ class CollectionChecker {
                          calls_[anomaly.call].line, ")"));
       } else {
         Add("phantom", &calls_[anomaly.call],
-            text + " was dequeued, and nobody had enqueued it.",
-            "a queue has only what was enqueued");
+            text + " was dequeued but never enqueued.",
+            "a queue returns only elements that were enqueued");
       }
     }
-    result_.summary = absl::StrCat(facts.dequeued, " elements dequeued");
+    result_.summary = CountOf(facts.dequeued, "element") + " dequeued";
     if (facts.drained == kNoCall) {
       result_.notes.push_back(
-          "no drain in this file, so nothing is known about lost elements");
+          "the history has no drain, so lost elements cannot be detected");
     }
     if (facts.dequeued == 0) SetUntested("nothing was dequeued", &result_);
     return absl::OkStatus();
@@ -512,7 +522,7 @@ absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
     all.notes.push_back(absl::StrCat(count - kMaxNotes, " more notes"));
   }
   all.summary = absl::StrCat(keys, keys == 1 ? " key, " : " keys, ",
-                             calls.size(), " operations");
+                             CountOf(calls.size(), "operation"));
   return all;
 }
 

@@ -168,13 +168,14 @@ class LevelDecider {
       }
     }
     text.Say(
-        "The search found no order of the transactions. In its last try, these",
+        "The search found no valid order. In its last attempt, these "
+        "transactions",
         stuck.size() > kShown
             ? absl::StrCat(" and ", stuck.size() - kShown, " more")
             : "",
-        " had to wait for each other.");
-    text.Say("So each order of the writes gives a cycle: ",
-             AnomalyName(anomaly), ", or a worse one.");
+        " blocked each other.");
+    text.Say("So every order of the writes produces a cycle: ",
+             AnomalyName(anomaly), " or a more severe anomaly.");
     Finding finding = text.Finish(anomaly, key);
     finding.counted_all = false;
     return finding;

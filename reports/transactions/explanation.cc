@@ -34,7 +34,10 @@ class CycleExplainer {
                 ": ", why, ".");
     }
     if (edges.size() > shown.size()) {
-      text_.Say(edges.size() - shown.size(), " more dependencies lead from ",
+      text_.Say(edges.size() - shown.size(),
+                edges.size() - shown.size() == 1
+                    ? " more dependency leads from "
+                    : " more dependencies lead from ",
                 text_.Name(shown.back().to), " back to T1.");
     }
     TellReasons();
@@ -44,7 +47,7 @@ class CycleExplainer {
       text_.Say("So T2 made a stale read (", name,
                 "): it misses a write that was acknowledged before it began.");
     } else {
-      text_.Say("So T1 would have to come before itself. This is ", name, ": ",
+      text_.Say("So T1 would have to come before itself. Anomaly: ", name, ", ",
                 AnomalyText(cycle.anomaly), ".");
     }
     Finding finding = text_.Finish(cycle.anomaly, cycle.edges[0].key);
@@ -99,7 +102,7 @@ class CycleExplainer {
     std::vector<std::string> links;
     if (path.size() > kEdgesOfAReason) {
       links.push_back(absl::StrCat("a chain of ", path.size(),
-                                   " dependencies leads there"));
+                                   " dependencies connects them"));
     } else {
       for (const Dependency& edge : path) links.push_back(Why(edge, true));
     }

@@ -23,7 +23,7 @@ bool UsesLocks(const History& history) {
 }
 
 CheckResult CheckFencing(const History& history) {
-  CheckResult result{.name = "a lock has one user at a time", .id = "fencing"};
+  CheckResult result{.name = "locks are fenced", .id = "fencing"};
   result.method = "tokens";
   // The fencing token (fencing.h) of each version that some client has read.
   // The map is never iterated, so its order cannot change the output.
@@ -59,15 +59,16 @@ CheckResult CheckFencing(const History& history) {
                      " with token ", own->second, ", ", MomentText(txn.call_ns),
                      " to ", MomentText(txn.return_ns), "."),
         absl::StrCat(
-            "A later holder of the lock had written before, with token ",
+            "A later holder of the lock had already written with token ",
             previous, "."),
-        "Rule broken: once a lock has a new holder, the former one has no "
-        "effect."};
+        "Violated property: once a lock has a new holder, writes by the "
+        "previous holder have no effect."};
     result.Add(std::move(finding));
   });
   result.steps = result.coverage;
-  result.summary = absl::StrCat(result.coverage, " writes under locks");
-  if (result.coverage == 0) SetUntested("nobody wrote under a lock", &result);
+  result.summary = CountOf(result.coverage, "write") + " under locks";
+  if (result.coverage == 0)
+    SetUntested("no client wrote while holding a lock", &result);
   Finish(&result);
   return result;
 }

@@ -66,11 +66,11 @@ absl::Status ForeignVersions::AddWrites(std::uint32_t txn) {
           absl::StrCat(PrintableText(history_.values.Text(step.value)),
                        " was written to ",
                        PrintableText(history_.keys.Text(step.key)), why,
-                       "; give each write of a key a value of its own"));
+                       "; use a unique value for each write to a key"));
     };
     if (!history_.lists && step.value == history_.initial.value_or(0)) {
       if (failed) continue;
-      return refuse(", which starts with this value");
+      return refuse(", but is also its initial value");
     }
     KeyUse& use = UseOf(txn, step.key);
     Write write{{txn, i}};
@@ -85,7 +85,7 @@ absl::Status ForeignVersions::AddWrites(std::uint32_t txn) {
         writes_.try_emplace(PairOf(step.key, step.value), write);
     if (is_new || failed) continue;
     if (history_.txns[other->second.txn].outcome != Outcome::kFail) {
-      return refuse(" twice, so nobody can tell which of the two was read");
+      return refuse(" twice, so reads of it are ambiguous");
     }
     other->second = write;
   }

@@ -112,13 +112,13 @@ TxnWords::Link ForeignWords::ListLink(const Dependency& edge, Slice from,
          StepsOn(edge.to, edge.key, edge.kind != EdgeKind::kWr)) {
       if (edge.kind == EdgeKind::kWr && has(b, a)) {
         return {a, b,
-                absl::StrCat(to, "'s read of ", key, " has ", ValueAt(a),
+                absl::StrCat(to, "'s read of ", key, " contains ", ValueAt(a),
                              ", which ", from, " appended")};
       }
       if (edge.kind == EdgeKind::kRw && !has(a, b)) {
         return {a, b,
-                absl::StrCat(from, "'s read of ", key, " lacks ", ValueAt(b),
-                             ", which ", to, " appended")};
+                absl::StrCat(from, "'s read of ", key, " is missing ",
+                             ValueAt(b), ", which ", to, " appended")};
       }
       if (edge.kind != EdgeKind::kWw || edge.reason != 0 ||
           place(a) >= place(b)) {
@@ -127,16 +127,16 @@ TxnWords::Link ForeignWords::ListLink(const Dependency& edge, Slice from,
       const bool unread = place(b) == ForeignVersions::kUnread;
       return {a, b,
               absl::StrCat(
-                  "the read of ", key, " in line ",
+                  "the read of ", key, " at line ",
                   history_.txns[versions_.LongestRead(edge.key).txn].line,
-                  " has ", from, "'s ", ValueAt(a),
-                  unread ? " and lacks " : " before ", to, "'s ", ValueAt(b))};
+                  " contains ", from, "'s ", ValueAt(a),
+                  unread ? " but not " : " before ", to, "'s ", ValueAt(b))};
     }
   }
   // No read shows the order, or a list has an element twice.
   return {StepsOn(edge.from, edge.key, edge.kind != EdgeKind::kRw).back(),
           StepsOn(edge.to, edge.key, edge.kind != EdgeKind::kWr).back(),
-          absl::StrCat(to, "'s append to ", key, " is the later one")};
+          absl::StrCat(to, "'s append to ", key, " came later")};
 }
 
 TxnWords::Link ForeignWords::RegisterLink(const Dependency& edge, Slice from,
@@ -164,7 +164,7 @@ TxnWords::Link ForeignWords::RegisterLink(const Dependency& edge, Slice from,
   if (writer_of(a).txn == kNoTxn) {
     const bool said = history_.initial || history_.steps[a].value == 0;
     absl::StrAppend(&why, said ? ", because it is the initial value"
-                               : ", because nobody wrote it");
+                               : ", because no transaction wrote it");
   } else if (!reads.empty() && reads[0] < b &&
              history_.steps[reads[0]].value == history_.steps[a].value) {
     absl::StrAppend(&why, ", because ", to, " read it before it wrote");
@@ -189,9 +189,10 @@ void ForeignWords::ExplainOrder(const WrongRead& wrong,
   const auto list = versions_.ListOf(wrong.read.step);
   const auto longest = versions_.ListOf(wrong.other.step);
   const auto [a, b] = absl::c_mismatch(list, longest);
-  text->Say("Element ", a - list.begin() + 1, " of ", KeyName(step.key), " is ",
-            Value(*a), " in ", reader, "'s read, and ", Value(*b), " in ",
-            other, "'s. A list only grows, so one must begin with the other.");
+  text->Say(
+      "Element ", a - list.begin() + 1, " of ", KeyName(step.key), " is ",
+      Value(*a), " in ", reader, "'s read, and ", Value(*b), " in ", other,
+      "'s. A list only grows, so one read must be a prefix of the other.");
 }
 
 void ForeignWords::ExplainLostWrite(const WrongRead& wrong,
@@ -204,9 +205,10 @@ void ForeignWords::ExplainLostWrite(const WrongRead& wrong,
            absl::c_linear_search(versions_.ListOf(read.step), wrong.value);
   });
   text->Say("T1's append of ", Value(wrong.value), " to ", KeyName(key),
-            " was acknowledged", ever ? "." : ", but it is in no later read.");
+            " was acknowledged",
+            ever ? "." : ", but no later read contains it.");
   text->Say("T2 began after T1 had returned. Its read is the last one of ",
-            KeyName(key), ", and it lacks ", Value(wrong.value), ".");
+            KeyName(key), ", and it is missing ", Value(wrong.value), ".");
 }
 
 Finding ForeignWords::Explain(const WrongRead& wrong) const {
@@ -219,7 +221,7 @@ Finding ForeignWords::Explain(const WrongRead& wrong) const {
   std::string label = "was read by";
   switch (wrong.anomaly) {
     case Anomaly::kLostWrite:
-      label = "is missing in";
+      label = "is missing from";
       ExplainLostWrite(wrong, &text);
       break;
     case Anomaly::kG1a:
@@ -230,9 +232,10 @@ Finding ForeignWords::Explain(const WrongRead& wrong) const {
       break;
     case Anomaly::kInternal:
       label = "is not seen by";
-      text.Say(reader, " wrote ", value, " to ", KeyName(key),
-               ", but its later read does not ",
-               history_.lists ? "end with its own appends." : "return that.");
+      text.Say(
+          reader, " wrote ", value, " to ", KeyName(key),
+          ", but its later read does not ",
+          history_.lists ? "end with its own appends." : "return that value.");
       break;
     case Anomaly::kG1b:
       text.Show(txn, StepsOn(txn, key, true).back());
@@ -240,10 +243,10 @@ Finding ForeignWords::Explain(const WrongRead& wrong) const {
                ", but ", other, " wrote the key again before it committed.");
       break;
     case Anomaly::kFutureRead:
-      text.Say(reader, " read ", value, " before its own step wrote it.");
+      text.Say(reader, " read ", value, " before writing it itself.");
       break;
     case Anomaly::kDuplicate:
-      text.Say(reader, "'s read has ", value, " twice.");
+      text.Say(reader, "'s read contains ", value, " twice.");
       break;
     case Anomaly::kIncompatibleOrder:
       label = "contradicts";
@@ -252,17 +255,17 @@ Finding ForeignWords::Explain(const WrongRead& wrong) const {
     case Anomaly::kNonRepeatableRead:
       label = "differs from";
       text.Say(reader, " read the key ", KeyName(key),
-               " twice, and what others had written to it changed in between.");
+               " twice, and saw different writes by other transactions.");
       break;
     default:
-      text.Say("No transaction of the file wrote ", value, " to ", KeyName(key),
-               ".");
+      text.Say("No transaction in the history wrote ", value, " to ",
+               KeyName(key), ".");
   }
   text.Show(wrong.read.txn, wrong.read.step);
   if (txn != kNoTxn)
     text.Arrow(txn, step, wrong.read.txn, wrong.read.step, label);
-  text.Say("This is ", AnomalyName(wrong.anomaly), ": ",
-           AnomalyText(wrong.anomaly), ".");
+  text.Say("Anomaly: ", AnomalyName(wrong.anomaly), " (",
+           AnomalyText(wrong.anomaly), ").");
   Finding finding = text.Finish(wrong.anomaly, key);
   finding.count = wrong.count;
   return finding;

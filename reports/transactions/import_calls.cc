@@ -67,7 +67,7 @@ absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect,
   const auto add = [&](const Edn& map, const PairedEvent& event) {
     const Edn* const f = map.Find("f");
     if (f == nullptr || !f->IsName()) {
-      return LineError(event.line, "no :f, which names the operation");
+      return LineError(event.line, "missing :f (the operation name)");
     }
     if (event.first) {
       const Slice who = processes.Text(event.process);
@@ -95,7 +95,7 @@ absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect,
   if (!calls.empty() && calls.front().key.empty() &&
       !calls.back().key.empty()) {
     return LineError(calls.front().line,
-                     "no :key, which other operations of the file have");
+                     "missing :key; other operations in the file have one");
   }
   return ForeignCalls{std::move(calls), ordering->real_time, ordering->notes};
 }

@@ -106,11 +106,11 @@ class TxnImporter {
     if (!answered && txn.count > 0) return absl::OkStatus();
     if (value == nullptr || !value->IsSequence()) {
       return LineError(txn.line,
-                       "a transaction needs :value [[:r key value] ...]");
+                       "a transaction requires :value [[:r key value] ...]");
     }
     if (!prefix.empty() && prefix != prefixes_[event.op]) {
       return LineError(txn.line,
-                       "the call does not have the :key of this response");
+                       "the response has a different :key than the call");
     }
     const std::ptrdiff_t called = WritesOf(txn);
     txn.first = static_cast<std::uint32_t>(history_.steps.size());
@@ -120,9 +120,9 @@ class TxnImporter {
       if (!problem.empty()) return LineError(txn.line, problem);
     }
     if (WritesOf(txn) >= called) return absl::OkStatus();
-    return LineError(
-        txn.line,
-        "the response lacks a write of its call; list all steps in both");
+    return LineError(txn.line,
+                     "the response is missing a write from its call; list all "
+                     "steps in both");
   }
 
   std::ptrdiff_t WritesOf(const ForeignTxn& txn) const {
@@ -137,7 +137,8 @@ class TxnImporter {
     const bool short_read = IsPair(&item) && item.items[0].text == "r";
     if (!item.IsSequence() || (item.items.size() != 3 && !short_read) ||
         !item.items[0].IsName()) {
-      return "a step is [:r key value], [:w key value] or [:append key value]";
+      return "a step must be [:r key value], [:w key value] or [:append key "
+             "value]";
     }
     const std::string& name = item.items[0].text;
     const Edn& value = short_read ? nil_ : item.items[2];
@@ -149,8 +150,8 @@ class TxnImporter {
       step.kind = TxnStep::Kind::kWrite;
       step.value = Value(value);
     } else if (name != "r") {
-      return history_.lists ? "a step of list-append is :r or :append"
-                            : "a step of rw-register is :r or :w";
+      return history_.lists ? "a list-append step must be :r or :append"
+                            : "an rw-register step must be :r or :w";
     } else if (!answered) {
       step.known = false;
     } else if (!history_.lists) {
@@ -162,7 +163,7 @@ class TxnImporter {
         history_.elements.push_back(Value(one));
       }
     } else if (!value.IsNil()) {
-      return "a read of a list returns a vector or nil";
+      return "a list read must return a vector or nil";
     }
     history_.steps.push_back(step);
     return "";

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
+#include "reports/history/describe.h"
 #include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 #include "reports/transactions/decide_levels.h"
@@ -272,7 +273,7 @@ class ForeignTxnChecker {
                  budget},
         versions_(&history),
         words_(&versions_) {
-    result_.name = absl::StrCat("isolation level ", TxnLevelName(level));
+    result_.name = TxnLevelName(level);
     result_.id = "transactions";
     result_.method = history.lists ? "lists" : "registers";
   }
@@ -304,7 +305,7 @@ class ForeignTxnChecker {
     }
     Summarise();
     if (result_.steps == order_edges) {
-      SetUntested("no transaction saw what another did", &result_);
+      SetUntested("no transaction depends on another", &result_);
     }
     return std::move(result_);
   }
@@ -364,14 +365,14 @@ class ForeignTxnChecker {
   }
 
   void Summarise() {
-    result_.summary = absl::StrCat(result_.coverage, " transactions");
+    result_.summary = CountOf(result_.coverage, "transaction");
     StableSortBy(found_, [](const auto& one) {
       return std::pair(one.first, one.second.anomaly);
     });
     std::vector<std::string> allowed;
     for (auto& [effort, one] : found_) {
       if (Forbids(options_.wanted, one.anomaly)) {
-        one.finding.Say("Rule broken: the level is ",
+        one.finding.Say("Violated property: isolation level ",
                         TxnLevelName(options_.wanted), ".");
         result_.AddExample(std::move(one.finding));
       } else {
@@ -387,7 +388,8 @@ class ForeignTxnChecker {
     }
     if (const std::uint64_t count = versions_.unknown_sources(); count > 0) {
       notes.push_back(absl::StrCat(
-          "reads of a value that no transaction of the file wrote: ", count));
+          "reads of a value that no transaction in the history wrote: ",
+          count));
     }
     absl::c_copy(history_.notes, std::back_inserter(notes));
   }
@@ -432,12 +434,12 @@ class ForeignTxnChecker {
     if (const auto value = versions_.guessed_initial()) {
       const std::string text = PrintableText(history_.values.Text(*value));
       return absl::StrCat(text,
-                          " was read, but never written; if the registers "
-                          "started so, give --initial ",
+                          " was read but never written; if that is the initial "
+                          "value, pass --initial ",
                           text);
     }
     if (OrderOf(options_.wanted) > options_.known) {
-      return "the file has no order in real time; choose --order session";
+      return "the history has no real-time order; use --order session";
     }
     return "not proven: the search for an order of the writes ended early; try "
            "a larger --budget";

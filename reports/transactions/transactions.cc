@@ -41,7 +41,7 @@ class OwnWords final : public TxnWords {
     std::string text = absl::StrCat("client ", one.client, ", ", SpanText(one));
     if (one.outcome != Outcome::kOk) return text + ", outcome unknown";
     if (one.node == 0) return text;
-    return absl::StrCat(text, one.Writes() ? ", acknowledged" : ", answered",
+    return absl::StrCat(text, one.Writes() ? ", acknowledged" : ", served",
                         " by ", history_.name(one.node));
   }
 
@@ -87,11 +87,11 @@ class OwnWords final : public TxnWords {
                           AccessOf(edge.to, link.to_step).replaced == old;
     link.why =
         absl::StrCat(from, wrote ? " wrote " : " read ", version, ", which ",
-                     replaced ? absl::StrCat(to, " replaced by ")
+                     replaced ? absl::StrCat(to, " replaced with ")
                               : absl::StrCat("is older than ", to, "'s "),
                      VersionText(Txn(edge.to).op_id),
                      edge.needs == TxnOrder::kRealTime && edge.reason == 0
-                         ? ", as the order in real time shows"
+                         ? " in real-time order"
                          : "");
     return link;
   }
@@ -129,7 +129,7 @@ class TransactionChecker {
  public:
   TransactionChecker(const History& history, TxnLevel level)
       : history_(history), txns_(history.transactions()), level_(level) {
-    result_.name = absl::StrCat("isolation level ", TxnLevelName(level));
+    result_.name = TxnLevelName(level);
     result_.id = "transactions";
     result_.method = "versions";
   }
@@ -163,12 +163,11 @@ class TransactionChecker {
     if (!all_tried && result_.holds()) {
       result_.status = CheckStatus::kInconclusive;
       result_.notes.push_back(
-          "there are cycles, and the search for the simplest ones ended early");
+          "cycles exist, but the search for the shortest ones ended early");
     }
     Summarise();
     if (!dependent_) {
-      SetUntested("no transaction saw or replaced what another wrote",
-                  &result_);
+      SetUntested("no transaction read or overwrote another's write", &result_);
     }
     Finish(&result_);
     // Nobody can follow a long cycle, so a simpler anomaly is shown first.
@@ -380,15 +379,16 @@ class TransactionChecker {
     if (first->return_seq < second->call_seq) {
       text.Say(text.Edge({a, b, EdgeKind::kRealtime}), ".");
       text.Say(
-          "So the write that was acknowledged to T1 was missing where T2 ran, "
-          "and T2 did not see it. This is a lost update.");
+          "So T1's acknowledged write was missing on the replica that executed "
+          "T2. This is a lost update.");
     } else {
       text.Say(
           "So one of them did not see the other's write. This is a lost "
           "update.");
     }
     Finding finding = text.Finish(Anomaly::kForkedVersions, key);
-    finding.Say("Rule broken: a write replaces the newest committed version.");
+    finding.Say(
+        "Violated property: a write replaces the newest committed version.");
     result_.AddExample(std::move(finding));
   }
 
@@ -417,7 +417,7 @@ class TransactionChecker {
              KeyText(history_, key), ", which T1 ",
              replaced ? "replaced." : "read.");
     Finding finding = text.Finish(Anomaly::kG1a, key);
-    finding.Say("Rule broken: a transaction sees only what was committed.");
+    finding.Say("Violated property: a transaction sees only committed writes.");
     result_.AddExample(std::move(finding));
   }
 
@@ -425,7 +425,8 @@ class TransactionChecker {
     found_.push_back(cycle.anomaly);
     if (!Forbids(level_, cycle.anomaly)) return;
     Finding finding = ExplainCycle(cycle, words_, graph);
-    finding.Say("Rule broken: the level is ", TxnLevelName(level_), ".");
+    finding.Say("Violated property: isolation level ", TxnLevelName(level_),
+                ".");
     result_.AddExample(std::move(finding));
   }
 
@@ -457,16 +458,20 @@ class TransactionChecker {
 
   // Names only a common level, because the others were not all checked.
   void Summarise() {
-    result_.summary = absl::StrCat(result_.coverage, " transactions");
+    result_.summary = CountOf(result_.coverage, "transaction");
     if (found_.empty()) return;
-    std::string holds = "no level holds";
+    const bool violated = result_.status == CheckStatus::kViolated;
+    std::string holds = violated ? "; no level holds" : "";
     for (const TxnLevel level : kCommonTxnLevels) {
       const auto breaks = [level](Anomaly one) { return Forbids(level, one); };
-      if (absl::c_none_of(found_, breaks)) {
-        holds = absl::StrCat(TxnLevelName(level), " holds");
+      if (absl::c_none_of(found_, breaks) &&
+          (violated || !Implies(level_, level))) {
+        holds = absl::StrCat("; ", TxnLevelName(level), " holds");
       }
     }
-    absl::StrAppend(&result_.summary, "; ", AnomalyNames(found_), "; ", holds);
+    absl::StrAppend(&result_.summary,
+                    violated ? "; anomalies: " : "; allowed anomalies: ",
+                    AnomalyNames(found_), holds);
   }
 
   const History& history_;
@@ -506,7 +511,7 @@ std::optional<KeyId> FindSharedKey(const History& history) {
 }
 
 CheckResult CheckSums(const History& history) {
-  CheckResult result{.name = "no money appears or disappears", .id = "sums"};
+  CheckResult result{.name = "total balance is constant", .id = "sums"};
   result.method = "sums";
   std::string first;
   for (const Transaction& txn : history.transactions()) {
@@ -526,19 +531,18 @@ CheckResult CheckSums(const History& history) {
     finding.explanation = {
         absl::StrCat("client ", txn.client, " read all ", txn.accesses.size(),
                      " accounts, ", SpanText(txn), "."),
-        absl::StrCat("Together they had ", sum, ". They began with ",
-                     *txn.expected_sum,
-                     ", and transfers only move money between them."),
-        "Rule broken: the sum of all accounts never changes."};
+        absl::StrCat("The balances sum to ", sum, ". The initial sum was ",
+                     *txn.expected_sum, ", and transfers do not change it."),
+        "Violated property: the sum of all accounts never changes."};
     result.Add(std::move(finding));
   }
   result.steps = result.coverage;
-  result.summary = absl::StrCat(result.coverage, " times all accounts");
+  result.summary = CountOf(result.coverage, "read") + " of all accounts";
   if (!result.holds()) {
     result.summary = absl::StrCat(result.violations, " of ", result.summary,
-                                  " had another sum", first);
+                                  " had a wrong sum", first);
   }
-  if (result.coverage == 0) SetUntested("nobody read all accounts", &result);
+  if (result.coverage == 0) SetUntested("no client read all accounts", &result);
   Finish(&result);
   return result;
 }

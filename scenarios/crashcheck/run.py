@@ -111,8 +111,8 @@ def main():
         print("| program | harmful changes found | within crash states | harmless | undecided |")
         print("|---|---|---|---|---|")
     else:
-        print("| program | ext4, XFS, btrfs: bad / checked crash states | portable POSIX "
-              "| smallest reason |")
+        print("| program | ext4, XFS, btrfs: failing / checked crash states | portable POSIX "
+              "| first failure (minimal loss) |")
         print("|---|---|---|---|")
     for name in names:
         path = os.path.join(HERE, name + ".sh")

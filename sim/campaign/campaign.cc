@@ -46,8 +46,8 @@ absl::StatusOr<bool> Campaign::IsNew(const RunRecord& record) {
       plan_.scenarios()[place->second].identity == record.identity;
   if (!same && !force_) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "the runs of ", record.scenario, " were made by build ", record.build,
-        " of a scenario that may have changed since"));
+        "the runs of ", record.scenario, " were recorded by build ",
+        record.build, "; the build or the scenario has changed since"));
   }
   return place != places_.end() &&
          completed_.insert({place->second, record.seed}).second;
@@ -244,7 +244,7 @@ RunRecord Campaign::RecordOfDeath(const JobResult& result) const {
   record.fingerprint = FingerprintOf(death.signature);
   record.summary = result.fate != JobFate::kOutOfMemory
                        ? death.summary
-                       : absl::StrCat("used more memory than its ",
+                       : absl::StrCat("exceeded the memory limit of ",
                                       options_.pool.worker_bytes >> 20, " MiB");
   return record;
 }

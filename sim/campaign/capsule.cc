@@ -87,7 +87,7 @@ absl::StatusOr<DigestTrail> TrailOf(const CapsuleSpec& capsule) {
         !absl::SimpleAtoi(fields[1], &mark.at) ||
         !ParseHex(fields[2], &mark.digest)) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "\"", text, "\" in capsule.checkpoints is not a checkpoint"));
+          "invalid checkpoint \"", text, "\" in capsule.checkpoints"));
     }
     trail.marks.push_back(mark);
   }

@@ -147,7 +147,7 @@ std::string HigherRate(const FailureKind& place, const FailureKind& known) {
   for (const FailureKind& old : known.places) {
     if (old.scenario != place.scenario || !IsMoreFrequent(place, old)) continue;
     return absl::StrCat("now in ", place.count, " of ", place.scenario_runs,
-                        " runs, before in ", old.count, " of ",
+                        " runs, previously in ", old.count, " of ",
                         old.scenario_runs, "; ");
   }
   return "";
@@ -259,7 +259,7 @@ absl::StatusOr<std::map<std::string, FailureKind>> ReadFindings(
   if (!json.ok() || Text(*json, "format") != kFindingsFormat ||
       json->Find("kinds") == nullptr) {
     return absl::InvalidArgumentError(
-        absl::StrCat("\"", file_path, "\" is not a findings.json of a sweep"));
+        absl::StrCat("\"", file_path, "\" is not a sweep's findings.json"));
   }
   std::map<std::string, FailureKind> kinds;
   for (const Json& object : json->Find("kinds")->items) {

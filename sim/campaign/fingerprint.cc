@@ -60,8 +60,8 @@ WorkerFailure DeathOf(const JobResult& result) {
   WorkerFailure death;
   if (result.fate == JobFate::kHung) {
     death.signature.violation = "engine/hang";
-    death.summary = absl::StrCat("no response after ",
-                                 result.real_ns / 1'000'000, " ms real");
+    death.summary = absl::StrCat(
+        "no response after ", result.real_ns / 1'000'000, " ms of real time");
     // The explanation depends on the host, so it is not part of the signature.
     if (const std::string why = HangExplanation(result); !why.empty()) {
       absl::StrAppend(&death.summary, "; ", why);

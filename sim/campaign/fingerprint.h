@@ -21,7 +21,7 @@ struct FailureSignature {
   std::string role;            // empty if no node is to blame
   std::string phase;           // empty if the phase does not matter
   std::string message{};       // "panic: nil map"; may be empty
-  std::string circumstance{};  // "struck at file wal/#.log"; may be empty
+  std::string circumstance{};  // "fault at file wal/#.log"; may be empty
 };
 
 // Six hex digits.

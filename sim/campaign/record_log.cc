@@ -60,7 +60,7 @@ RecordWriter::~RecordWriter() {
 
 absl::Status RecordWriter::Append(const RunRecord& record) {
   if (!WriteAll(fd_, EncodeRecord(record) + "\n")) {
-    return Failure("cannot append to", "a file of records");
+    return Failure("cannot append to", "run records");
   }
   return absl::OkStatus();
 }
@@ -83,7 +83,8 @@ absl::StatusOr<LogScan> ReadRecords(
     }
     visit(*record);
   }
-  if (file.bad()) return absl::UnavailableError(absl::StrCat("reading ", path));
+  if (file.bad())
+    return absl::UnavailableError(absl::StrCat("cannot read ", path));
   return scan;
 }
 

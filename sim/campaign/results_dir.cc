@@ -61,8 +61,8 @@ absl::Status PointLatest(const fs::path& root, const std::string& name) {
   if (!error) fs::rename(fresh, root / "latest", error);
   if (!error) return absl::OkStatus();
   return absl::UnavailableError(
-      absl::StrCat("cannot create \"", (root / "latest").string(),
-                   "\" point to ", name, ": ", error.message()));
+      absl::StrCat("cannot link \"", (root / "latest").string(), "\" to ", name,
+                   ": ", error.message()));
 }
 
 // Whether no campaign holds the lock of the directory.
@@ -136,9 +136,10 @@ absl::StatusOr<std::string> MakeDatedFolder(const std::string& root,
     }
     if (error) break;
   }
-  return absl::UnavailableError(absl::StrCat(
-      "cannot create a directory below \"", root, "\": ",
-      error ? error.message() : "too many directories of the same second"));
+  return absl::UnavailableError(
+      absl::StrCat("cannot create a directory below \"", root, "\": ",
+                   error ? error.message()
+                         : "too many directories with the same timestamp"));
 }
 
 absl::StatusOr<ResultsDir> ResultsDir::Create(const std::string& root,
@@ -170,9 +171,9 @@ absl::StatusOr<Part> ParsePart(Slice text) {
       part.number >= 1 && part.number <= part.count) {
     return part;
   }
-  return absl::InvalidArgumentError(absl::StrCat(
-      "\"", text,
-      "\" is not a part: give K/N, such as 3/8, with K from 1 to N"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("invalid part \"", text,
+                   "\": expected K/N, such as 3/8, with K from 1 to N"));
 }
 
 std::string ResolvedResults(const std::string& path) {
@@ -196,12 +197,13 @@ absl::StatusOr<std::string> FindResults(const std::string& path) {
   const std::string real = ResolvedResults(path);
   if (fs::is_directory(fs::path(real) / "parts", error)) return real;
   std::string message =
-      absl::StrCat("\"", path, "\" holds no results of a campaign");
+      absl::StrCat("no sweep or comparison results found in \"", path, "\"");
   // "latest" may point to the directory of a single failed run, so tell the
   // user where the newest campaign is.
   for (const std::string& other : ListResults(fs::path(real).parent_path())) {
     if (!fs::is_directory(fs::path(other) / "parts", error)) continue;
-    absl::StrAppend(&message, "; the newest campaign is in \"", other, "\"");
+    absl::StrAppend(&message, "; the newest sweep or comparison is in \"",
+                    other, "\"");
     break;
   }
   return absl::NotFoundError(message);
@@ -230,7 +232,7 @@ absl::StatusOr<ResultsDir> ResultsDir::Join(const std::string& path,
 absl::Status ResultsDir::Lock() {
   lock_fd_ = ::open(File(".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666);
   if (lock_fd_ < 0) {
-    return absl::UnavailableError(absl::StrCat("cannot write in \"", path_,
+    return absl::UnavailableError(absl::StrCat("cannot write to \"", path_,
                                                "\": ", std::strerror(errno)));
   }
   for (int i = 0; i < kLockTries; ++i) {

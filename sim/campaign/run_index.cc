@@ -94,7 +94,7 @@ RunIndex::~RunIndex() {
 
 absl::Status RunIndex::Failure(const char* what) const {
   return absl::UnavailableError(
-      absl::StrCat("the index: cannot ", what, ": ", sqlite3_errmsg(db_)));
+      absl::StrCat("run index: cannot ", what, ": ", sqlite3_errmsg(db_)));
 }
 
 absl::Status RunIndex::Execute(const char* sql) {

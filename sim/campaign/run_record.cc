@@ -185,6 +185,7 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Field("seed", SeedName(r.seed)).Field("build", r.build);
   json.Field("verdict", RunVerdictName(r.verdict));
   json.Field("violation", r.violation);
+  if (!r.expected.empty()) json.Field("expected", r.expected);
   if (!r.also.empty()) json.Field("also", r.also);
   json.Field("fingerprint", r.fingerprint).Field("rule", r.rule);
   json.Field("role", r.role).Field("phase", r.phase);
@@ -206,6 +207,7 @@ std::string EncodeRecord(const RunRecord& r) {
     WriteCounts(r.assertions, &json);
   }
   if (!r.violated.empty()) json.Field("violated", r.violated);
+  if (!r.allowed.empty()) json.Field("allowed", r.allowed);
   json.Key("waivers");
   WriteCounts(r.waivers, &json);
   if (!r.caveats.empty()) json.Field("caveats", r.caveats);
@@ -253,6 +255,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
                      FindVerdict(in.Text("verdict"), &r.verdict);
   r.build = in.Text("build");
   r.violation = in.Text("violation");
+  if (json->Find("expected") != nullptr) r.expected = in.Text("expected");
   r.also = ReadTexts(json->Find("also"));
   r.fingerprint = in.Text("fingerprint");
   r.rule = in.Text("rule");
@@ -277,6 +280,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   r.waivers = ReadCounts(json->Find("waivers"));
   r.assertions = ReadCounts(json->Find("assertions"));
   r.violated = ReadTexts(json->Find("violated"));
+  r.allowed = ReadTexts(json->Find("allowed"));
   r.caveats = ReadTexts(json->Find("caveats"));
   r.unfired = ReadTexts(json->Find("unfired"));
   r.sites = ReadCounts(json->Find("sites"));

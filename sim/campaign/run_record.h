@@ -69,6 +69,9 @@ struct RunRecord {
 
   RunVerdict verdict = RunVerdict::kPassed;
   std::string violation;  // "safety/lost-ack"; empty unless failed
+  // The violation that the scenario expects, if the run shows it and no other
+  // violation fails the run. The verdict is then kPassed.
+  std::string expected;
   // Further violations that fail the run: "ID", and "ID: MESSAGE" for each
   // other crash or assertion.
   std::vector<std::string> also;
@@ -94,6 +97,8 @@ struct RunRecord {
   NamedCounts checks;
   NamedCounts assertions;  // the same for the system's other assertions
   std::vector<std::string> violated;  // those of both lists that failed the run
+  // Those that were violated without failing it: expected, or not guaranteed.
+  std::vector<std::string> allowed;
   NamedCounts waivers;  // those that the verdict used, each with the count 1
   std::vector<std::string> caveats;  // see RunResult::caveats
 

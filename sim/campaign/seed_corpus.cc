@@ -66,7 +66,7 @@ absl::StatusOr<std::vector<CorpusSeed>> ParseSeedCorpus(Slice text,
     if (!whole) {
       return absl::InvalidArgumentError(
           absl::StrCat(name, ":", number,
-                       ": a line is SCENARIO 0xSEED WHY [FLAGS], as in "
+                       ": expected SCENARIO 0xSEED WHY [FLAGS], such as "
                        "scenarios/swarm/raft.toml 0x5eed safety/lost-ack"));
     }
     seed.scenario = std::move((*words)[0]);

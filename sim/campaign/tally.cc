@@ -117,7 +117,10 @@ void FailureKind::Merge(const FailureKind& other) {
 }
 
 void Tally::AddProperties(const RunRecord& record) {
+  // These include rules that the design never guarantees, which are no checks.
+  for (const std::string& name : record.allowed) ++properties[name].allowed;
   for (const auto& [name, tested] : PropertiesOf(record)) {
+    if (absl::c_linear_search(record.allowed, name)) continue;
     PropertyTally& property = properties[name];
     const bool violated = absl::c_linear_search(record.violated, name);
     if (tested == 0 && !violated) continue;
@@ -140,7 +143,7 @@ void Tally::AddCoverage(const RunRecord& record) {
   };
   reach("properties tested", PropertiesOf(record));
   reach("coverage probes reached", record.marks);
-  reach("fault sites struck", record.sites);
+  reach("fault sites covered", record.sites);
   if (record.verdict != RunVerdict::kFailed) return;
   reach("failure buckets", {{NameOf(record.violation, record.fingerprint), 1}});
 }
@@ -199,7 +202,12 @@ bool Tally::Add(const RunRecord& record) {
   for (const std::string& caveat : record.caveats) ++caveats[caveat];
   switch (record.verdict) {
     case RunVerdict::kPassed:
-      if (record.untested.empty()) return false;
+      if (record.untested.empty()) {
+        if (record.expected.empty()) return false;
+        ++expected;
+        ++scenario.expected;
+        return false;
+      }
       ++untested;
       if (++scenario.untested == 1 ||
           record.untested < scenario.untested_because) {
@@ -224,7 +232,17 @@ bool Tally::Add(const RunRecord& record) {
 std::vector<std::string> Tally::NeverChecked() const {
   std::vector<std::string> result;
   for (const auto& [check, count] : checks) {
+    const auto property = properties.find(check);
+    if (property != properties.end() && property->second.allowed > 0) continue;
     if (count.tested == 0) result.push_back(check);
+  }
+  return result;
+}
+
+std::vector<std::string> Tally::OnlyAllowed() const {
+  std::vector<std::string> result;
+  for (const auto& [name, property] : properties) {
+    if (property.only_allowed()) result.push_back(name);
   }
   return result;
 }

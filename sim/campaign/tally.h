@@ -78,6 +78,7 @@ struct ScenarioTally {
   std::uint64_t runs = 0;
   std::uint64_t failed = 0;
   std::uint64_t inconclusive = 0;
+  std::uint64_t expected = 0;  // runs that show the expected violation
   // Runs that did not fail but tested nothing, and one of the reasons.
   std::uint64_t untested = 0;
   std::string untested_because;
@@ -103,9 +104,13 @@ using RunName = std::pair<std::uint64_t, std::string>;
 struct PropertyTally {
   std::uint64_t passed = 0;
   std::uint64_t failed = 0;
+  std::uint64_t allowed = 0;  // violated it, but did not fail for that
   // Examples: the runs with the lowest seeds.
   std::optional<RunName> first_passed;
   std::optional<RunName> first_failed;
+
+  // True if it was violated, and no run required it to hold.
+  bool only_allowed() const { return allowed > 0 && passed + failed == 0; }
 };
 
 // How one kind of coverage grew, if the runs are ordered by seed.
@@ -141,6 +146,7 @@ class Tally {
   std::uint64_t failed = 0;
   std::uint64_t inconclusive = 0;
   std::uint64_t untested = 0;  // runs that did not fail but tested nothing
+  std::uint64_t expected = 0;  // runs that show their expected violation
   std::uint64_t events = 0;
   std::uint64_t operations = 0;
   std::int64_t simulated_ns = 0;
@@ -173,10 +179,12 @@ class Tally {
   std::vector<CoverageCurve> CoverageOverTime() const;
 
   std::uint64_t passed() const {
-    return runs - failed - inconclusive - untested;
+    return runs - failed - inconclusive - untested - expected;
   }
   // Checks for which no run had anything to check.
   std::vector<std::string> NeverChecked() const;
+  // Properties that were violated, and that no run required to hold.
+  std::vector<std::string> OnlyAllowed() const;
   // Scenarios that had runs, but none of the runs tested anything.
   std::vector<std::string> Untested() const;
   // Lists, as "PATH: name", the mutants that no run of their scenario executed.

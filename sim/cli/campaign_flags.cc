@@ -28,7 +28,8 @@ void AddQuantity(CLI::App* app, const char* name, settings::Dimension dimension,
 
 std::string CheckSeed(const std::string& text) {
   if (sim::ParseSeed(text)) return "";
-  return "\"" + text + "\" is not a seed: give a number up to 2^64-1, or 0x...";
+  return "invalid seed \"" + text +
+         "\": expected a number up to 2^64-1, or 0x...";
 }
 
 std::string EnvironmentValue(const char* name) {
@@ -44,8 +45,8 @@ std::string ReadSeedRange(const std::string& text, SweepOptions* sweep) {
       range ? sim::ParseSeed(text.substr(0, dots)) : std::uint64_t{1};
   const auto last = sim::ParseSeed(range ? text.substr(dots + 2) : text);
   if (!first || !last || *first > *last) {
-    return absl::StrCat("\"", text,
-                        "\" is not a range of seeds: give A..B, or how many");
+    return absl::StrCat("invalid seed range \"", text,
+                        "\": expected A..B or a count");
   }
   sweep->first_seed = *first;
   sweep->last_seed = *last;
@@ -62,13 +63,13 @@ int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep) {
                             !sweep.settings.empty() || !sweep.corpus.empty();
   if (!sweep.resume.empty() && chooses_runs) {
     return Complain(
-        "--resume continues the runs that the sweep began with: omit --seeds, "
+        "--resume uses the sweep's original options: omit --seeds, "
         "--seeds-from, --set and --corpus, or start a new sweep");
   }
   const bool named = !sweep.scenarios.empty() || sweep.swarm.on;
   if (named == sweep.resume.empty()) return SweepScenarios(common, sweep);
   return Complain(
-      named ? "--resume takes no scenarios" : "a sweep needs scenarios",
+      named ? "--resume takes no scenarios" : "sweep requires a scenario",
       "give scenarios or directories, or --swarm, or --resume RESULTS");
 }
 
@@ -84,7 +85,8 @@ void AddSweep(CommandLine* line) {
       line->Add("sweep", "Run many seeds and group the failures into buckets",
                 CheckAndSweep, sweep);
   app->add_option("scenarios", sweep->scenarios, "Files or directories");
-  AddParsed(app, "--seeds", "A..B, both included; N: the first N",
+  AddParsed(app, "--seeds",
+            "Seeds to run: A..B (inclusive), or N for the first N",
             [sweep](const std::string& text) {
               return ReadSeedRange(text, sweep.get());
             });
@@ -100,14 +102,14 @@ void AddSweep(CommandLine* line) {
            "Number of workers (default: one per core)");
   AddQuantity(
       app, "--worker-memory", settings::Dimension::kSize, &sweep->worker_bytes,
-      "Memory limit of a worker, such as 2GiB; exceeding it is a finding");
+      "Memory limit per worker, such as 2GiB; exceeding it is a finding");
   AddDuration(app, "--run-limit", &sweep->run_ns,
-              "Real-time limit of a run; exceeding it is a finding");
+              "Wall-clock time limit per run; exceeding it is a finding");
   AddSettings(app, &sweep->settings);
   AddMutants(app, &sweep->settings);
   AddSwarm(app, &sweep->swarm);
   app->add_option("--resume", sweep->resume,
-                  "Continue the interrupted sweep of this results directory");
+                  "Continue the interrupted sweep in this results directory");
   app->add_flag("--force", sweep->force, "Resume even if the build differs");
   AddParts(app, &sweep->parts);
   app->add_option("--baseline", sweep->baseline,
@@ -175,15 +177,16 @@ void AddParts(CLI::App* app, sim::PartFlags* flags) {
       ->check(CLI::ExistingFile);
   app->add_option("--part", flags->part, "K/N: run only part K, with --resume");
   for (const char* flag : {"--runner", "--parts", "--sshlogin", "--part"}) {
-    app->get_option(flag)->group("On many machines");
+    app->get_option(flag)->group("Distributed runs");
   }
 }
 
 void AddSwarm(CLI::App* app, sim::SwarmFlags* flags) {
   CLI::Option* swarm = app->add_flag(
       "--swarm", flags->on, "Generate faults and settings from the seed");
-  app->add_flag("--beyond", flags->beyond,
-                "Also generate faults that the design need not survive")
+  app->add_flag(
+         "--beyond", flags->beyond,
+         "Also generate faults that the design is not required to tolerate")
       ->needs(swarm);
   const sim::SwarmNames names = sim::DefaultSystem().swarm_names();
   if (names.models.empty()) return;
@@ -231,6 +234,24 @@ void AddDuration(CLI::App* app, const char* name,
   AddQuantity(app, name, settings::Dimension::kDuration, ns, about);
 }
 
+void AddSeconds(CLI::App* app, const char* name, int* seconds, int min,
+                const char* about) {
+  const auto read = [seconds, min](const std::string& text) -> std::string {
+    constexpr int kMax = 1'000'000;
+    const bool bare = text.find_first_not_of("0123456789") == std::string::npos;
+    Nanos ns = 0;
+    const settings::InputError error = settings::ParseQuantity(
+        bare ? text + "s" : text, settings::Dimension::kDuration, &ns);
+    if (!error.ok()) return absl::StrCat(error.message, "; ", error.help);
+    if (ns < min * kSecond || ns > kMax * kSecond) {
+      return absl::StrCat("must be between ", min, "s and ", kMax, "s");
+    }
+    *seconds = static_cast<int>((ns + kSecond - 1) / kSecond);
+    return "";
+  };
+  AddParsed(app, name, about, read);
+}
+
 CommandLine::CommandLine(CLI::App* top) : top_(top) {
   const std::string out = EnvironmentValue("WRINGER_OUT");
   if (!out.empty()) common_.out = out;
@@ -257,7 +278,8 @@ void CommandLine::AddCommon(CLI::App* app) {
       [this](std::int64_t count) { common_.verbose = static_cast<int>(count); },
       "Also print internal details");
   app->add_option_function<std::string>(
-      "--out", set_out, "Directory for findings ($WRINGER_OUT, or results)");
+      "--out", set_out,
+      "Directory for findings (default: $WRINGER_OUT or results)");
   for (const char* flag :
        {"--color", "--ascii", "--json", "-q", "-v", "--out"}) {
     app->get_option(flag)->group("Output");

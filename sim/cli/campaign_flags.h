@@ -45,7 +45,7 @@ CLI::Option* AddFeature(CLI::App* app, std::string* feature);
 
 // --seed S.
 void AddSeed(CLI::App* app, std::optional<std::uint64_t>* seed,
-             const char* about = "Decimal or 0x...");
+             const char* about = "Seed, in decimal or hexadecimal (0x...)");
 
 // Adds an option whose value `read` converts and stores. `read` returns an
 // error message, or "".
@@ -54,6 +54,10 @@ void AddParsed(CLI::App* app, const char* name, const char* about,
 // Adds an option whose value is a duration, such as 5min.
 void AddDuration(CLI::App* app, const char* name,
                  std::optional<std::int64_t>* ns, const char* about);
+// Like AddDuration, but a bare number means seconds. Rounds up to whole seconds
+// and requires at least `min`.
+void AddSeconds(CLI::App* app, const char* name, int* seconds, int min,
+                const char* about);
 
 // The commands of `wringer`, and the options that most of them share.
 class CommandLine {

@@ -71,7 +71,7 @@ std::string CapsuleDivergenceReport(const sim::Scenario& capsule,
   if (!Record(capsule, seed, &recorder)) return out;
   for (const sim::EventRecord& event : recorder.events()) {
     const bool agreed = event.number <= window.after;
-    absl::StrAppend(&out, agreed ? "  last agreed  " : "  this build   ",
+    absl::StrAppend(&out, agreed ? "  last match   " : "  this build   ",
                     sim::EventText(event), "\n");
   }
   if (recorder.events().empty()) {

@@ -116,7 +116,7 @@ std::optional<std::string> CapsuleNamed(const CommonOptions& common,
     if (folders.empty()) return name;
     if (folders.size() == 1) return (*folders.begin() / kCapsule).string();
     Complain(absl::StrCat(name, " has ", folders.size(), " findings"),
-             "name one of them: " + FindingNames(folders));
+             "specify one of: " + FindingNames(folders));
     return std::nullopt;
   }
   for (const std::string& results : sim::ListResults(common.out)) {
@@ -128,11 +128,14 @@ std::optional<std::string> CapsuleNamed(const CommonOptions& common,
     }
   }
   // Only the name of a bucket has neither a directory nor an extension.
+  if (name.find_first_of("./") != std::string::npos) return name;
   const std::set<fs::path> latest = FindingsIn(fs::path(common.out) / "latest");
-  if (latest.empty() || name.find_first_of("./") != std::string::npos)
-    return name;
-  Complain(absl::StrCat("there is no file or failure bucket ", name),
-           "the latest results have: " + FindingNames(latest));
+  Complain(absl::StrCat("\"", name,
+                        "\" is neither a file nor a known failure bucket"),
+           latest.empty()
+               ? absl::StrCat("to list the saved buckets: ls ",
+                              ShellQuoted(common.out), "/*/findings")
+               : "buckets in the latest results: " + FindingNames(latest));
   return std::nullopt;
 }
 
@@ -196,7 +199,7 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
 
 std::string ReplayText(const sim::Scenario& scenario, std::uint64_t seed,
                        bool same, const reports::Style& style) {
-  if (same) return "Verified replayed once: same digest, same verdict.\n";
+  if (same) return "Verified by one replay: same digest, same verdict.\n";
   return style.Paint(reports::Color::kBad,
                      "NOT DETERMINISTIC: a second run was different; see "
                      "`verify`.\n") +

@@ -52,7 +52,7 @@ constexpr std::pair<Slice, Slice> kGroups[] = {
     {"Compare designs and learn", "compare playground query"},
     {"Deploy the database", "deploy"},
     {"Help", "help doctor"},
-    {"For the maintainers of Wringer", "score"},
+    {"For Wringer's maintainers", "score"},
 };
 
 class GroupingFormatter final : public CLI::Formatter {
@@ -82,11 +82,12 @@ class GroupingFormatter final : public CLI::Formatter {
 // ---- the man page ----
 
 constexpr std::pair<sim::ExitCode, Slice> kExitCodes[] = {
-    {sim::kHeld, "The command succeeded, and every check held."},
+    {sim::kHeld, "The command succeeded, and all checks passed."},
     {sim::kFinding, "A run failed a check, or the engine crashed."},
-    {sim::kUsage, "The command line or the scenario is wrong. Nothing ran."},
+    {sim::kUsage,
+     "The command line or the scenario is invalid. Nothing was run."},
     {sim::kNotDeterministic,
-     "Two runs of one seed differ, or a file is from another build."},
+     "Two runs with the same seed differ, or a file is from another build."},
     {sim::kInconclusive,
      "There is no verdict, for example because time ran out."},
     {sim::kToolFailed, "Wringer itself failed, for example to write a file."},
@@ -244,11 +245,12 @@ void AddHelp(CLI::App* top, CommandLine* line) {
   };
   const auto options = std::make_shared<HelpOptions>();
   CLI::App* app = line->Add(
-      "help", "Show the help of the program or of a command", run, options);
-  app->add_option("command", options->command, "Such as run or sweep");
-  app->add_flag("--man", options->man, "Print a man page of all commands");
+      "help", "Show general help, or the help for a command", run, options);
+  app->add_option("command", options->command,
+                  "A command, such as run or sweep");
+  app->add_flag("--man", options->man, "Print a man page for all commands");
   app->add_option("--completion", options->completion,
-                  "Print the completion for a shell: bash, zsh or fish")
+                  "Print a shell completion script: bash, zsh or fish")
       ->check(CLI::IsMember({"bash", "zsh", "fish"}));
 }
 

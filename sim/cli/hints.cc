@@ -38,13 +38,13 @@ constexpr UsualOption kUsualOptions[] = {
     {"run", "--seeds",
      "`run` takes one --seed; `sweep` runs many, with --seeds"},
     {"sweep", "--seed", "`sweep` takes --seeds A..B; `run` takes one --seed"},
-    {"compare", "--baseline", "write --relative-to KEY=VALUE"},
+    {"compare", "--baseline", "use --relative-to KEY=VALUE"},
     {"", "--model",
-     "write --swarm --replication NAME, or --set replication.model=NAME"},
-    {"", "--nodes", "write --set cluster.nodes=N"},
-    {"", "--duration", "write --set run.length=30s"},
-    {"", "--verbose", "write -v"},
-    {"", "--jobs", "write -j N"},
+     "use --swarm --replication NAME, or --set replication.model=NAME"},
+    {"", "--nodes", "use --set cluster.nodes=N"},
+    {"", "--duration", "use --set run.length=30s"},
+    {"", "--verbose", "use -v"},
+    {"", "--jobs", "use -j N"},
 };
 
 std::string CommandHint(const CLI::App& top, const std::string& word) {
@@ -98,7 +98,7 @@ int ComplainOf(const CLI::App& top, const std::vector<std::string>& words,
   for (const std::string& word : app->remaining(true)) {
     if (word.size() > 1 && word[0] == '-') {
       return Complain(
-          absl::StrCat("unknown option \"", word, "\" of ", app->get_name()),
+          absl::StrCat("unknown option \"", word, "\" for ", app->get_name()),
           OptionHint(top, *app, word));
     }
   }

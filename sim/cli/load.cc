@@ -65,7 +65,7 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
   if (target != path) std::filesystem::remove(target, error);
   if (writable) return true;
   Complain(absl::StrCat(flag, ": cannot write \"", path, "\""),
-           "give a file in a directory that exists and can be written");
+           "the directory must exist and be writable");
   return false;
 }
 
@@ -73,7 +73,7 @@ bool MayBeSaved(const std::vector<std::string>& settings) {
   for (const std::string& setting : settings) {
     if (!setting.starts_with("deployment")) continue;
     Complain("[deployment] has no effect on simulated runs",
-             "leave out --set deployment...");
+             "omit --set deployment...");
     return false;
   }
   return true;

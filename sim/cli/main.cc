@@ -35,9 +35,8 @@ std::string ReadWindow(const std::string& text, RunOptionsCli* options) {
   if (dots == std::string::npos ||
       !read(text.substr(0, dots), &options->log_from) ||
       !read(text.substr(dots + 2), &options->log_to)) {
-    return absl::StrCat(
-        "\"", text,
-        "\" is not a time window: give FROM..TO, such as 7.0s..7.5s");
+    return absl::StrCat("invalid time window \"", text,
+                        "\": expected FROM..TO, such as 7.0s..7.5s");
   }
   if (options->log_from <= options->log_to) return "";
   return absl::StrCat("\"", text, "\" ends before it begins");
@@ -68,7 +67,7 @@ void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
       ->delimiter(',');
   AddDuration(app, "--until", &options->until, "Stop at this simulated time");
   AddParsed(
-      app, "--trace-window", "FROM..TO of simulated time to trace",
+      app, "--trace-window", "Simulated time range to trace: FROM..TO",
       [options](const std::string& text) { return ReadWindow(text, options); });
   app->add_option(
       "--history", options->history,
@@ -86,7 +85,7 @@ void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
   AddCauseRuns(app, options);
   app->add_flag("--ledger", options->ledger, "List every fault");
   AddOff(app, "--no-expect", &options->expect,
-         "Ignore [expect]: judge by what the design guarantees");
+         "Ignore [expect] and check only the design's guarantees");
   AddOff(app, "--no-keep", &options->keep, "Do not save findings");
 }
 
@@ -134,8 +133,9 @@ void AddReplay(CommandLine* line, const Extras& extras) {
                 "Run in the debugger and stop shortly before the violation");
   app->add_flag("--shell", options->shell,
                 "Programs: stop the run and open a shell on a node");
-  app->add_option("--stop-at", options->stop_at,
-                  "Event number or time to stop at; programs dump their cores");
+  app->add_option(
+      "--stop-at", options->stop_at,
+      "Event number or time to stop at; writes core dumps of programs");
 }
 
 void AddExplain(CommandLine* line, const Extras& extras) {
@@ -165,10 +165,10 @@ void AddShrink(CommandLine* line, const Extras& extras) {
   AddChosenRun(app, options.get(), "A finding, a capsule or a scenario");
   AddDuration(
       app, "--for", &options->real_ns,
-      "Real time for shrinking (default: 5min); probing takes up to 30s more");
+      "Wall-clock time budget (default: 5min); probing takes up to 30s more");
   AddCount(app, "-j,--jobs", &options->workers,
            "Number of workers (default: one per core)");
-  app->add_option("-o", options->output, "Where to write the result");
+  app->add_option("-o", options->output, "Output file");
   AddOff(app, "--no-probe", &options->probe,
          "Do not test which times and values matter");
   line->AddCommon(app);
@@ -220,7 +220,8 @@ int Finish(int code, bool json) {
 int Main(int argc, char** argv, const Extras& extras) {
   sim::SetProgramName(argc > 0 ? argv[0] : "wringer");
   CLI::App top(
-      "Tests distributed systems with faults in a deterministic simulation.");
+      "Deterministic simulation and fault injection for testing distributed "
+      "systems.");
   top.name(sim::ProgramName());
   top.require_subcommand(1);
   top.set_version_flag("--version", sim::BuildLine());
@@ -254,11 +255,11 @@ int MainOfOneSystem(int argc, char** argv) {
   Extras extras;
   extras.describe = [](CLI::App* top) {
     top->description(
-        "Tests this system with faults in a deterministic simulation.");
+        "Test this system with deterministic simulation and fault injection.");
     top->footer(absl::StrCat(
         "To get started:\n  ", sim::ProgramName(),
-        " sweep --swarm --seeds 1..300\n\n", "To run a server for real:\n  ",
-        sim::ProgramName(),
+        " sweep --swarm --seeds 1..300\n\n",
+        "To run a server outside the simulator:\n  ", sim::ProgramName(),
         " serve n1 DIR ADDRESS-OF-n1 ADDRESS-OF-n2 ... [--client]"));
   };
   return Main(argc, argv, extras);

@@ -63,7 +63,7 @@ int Reference(const ScenarioOptions& options) {
   for (const std::string& name : options.paths) {
     const sim::System* const system = sim::FindSystem(name);
     if (system == nullptr) {
-      return Complain(absl::StrCat("there is no system \"", name, "\""),
+      return Complain(absl::StrCat("unknown system \"", name, "\""),
                       "known: " + Listed(sim::SystemNames()));
     }
     Out(sim::ReferenceOf(*system));
@@ -89,7 +89,7 @@ int Dump(const CommonOptions& common, const ScenarioOptions& options) {
 // written out.
 int DumpSwarm(const CommonOptions& common, const ScenarioOptions& options) {
   if (!options.seed) {
-    return Complain("--swarm needs a seed", "add --seed S");
+    return Complain("--swarm requires a seed", "add --seed S");
   }
   if (options.paths.size() > 1) {
     return Complain("--swarm takes one base scenario at a time",
@@ -192,7 +192,7 @@ int List(const CommonOptions& common, const ScenarioOptions& options) {
   }
   const auto tags = KeepTagged(options.tags, &*entries);
   if (entries->empty() && !options.tags.empty()) {
-    return Complain(absl::StrCat("no scenario of ", place, " has the tag ",
+    return Complain(absl::StrCat("no scenario in ", place, " has the tag ",
                                  absl::StrJoin(options.tags, " and the tag ")),
                     absl::StrCat("known: ", TagsText(tags)));
   }
@@ -249,8 +249,9 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
   const bool speaks_toml = options.verb == "dump" || options.verb == "fmt" ||
                            options.verb == "reference";
   if (common.json && speaks_toml) {
-    return Complain(absl::StrCat("scenario ", options.verb, " has no --json"),
-                    "`scenario check`, `list` and `schema` write JSON");
+    return Complain(
+        absl::StrCat("scenario ", options.verb, " does not support --json"),
+        "`scenario check`, `list` and `schema` write JSON");
   }
   if (options.swarm.on) {
     if (options.verb == "dump") return DumpSwarm(common, options);
@@ -260,7 +261,7 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
                            options.verb == "fmt";
   if (wants_paths && options.paths.empty()) {
     return Complain(
-        absl::StrCat("scenario ", options.verb, " needs a scenario file"),
+        absl::StrCat("scenario ", options.verb, " requires a scenario file"),
         "for example scenarios/gallery/async-failover.toml");
   }
   if (options.verb == "check") return CheckFiles(common, options);
@@ -275,7 +276,7 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
   const std::vector<Slice> verbs = {"check", "dump",   "list",
                                     "fmt",   "schema", "reference"};
   return Complain(
-      absl::StrCat("unknown verb \"", options.verb, "\" of scenario"),
+      absl::StrCat("unknown scenario subcommand \"", options.verb, "\""),
       DidYouMean(options.verb, verbs, "known: " + Listed(verbs)));
 }
 

@@ -28,7 +28,7 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
                                    const std::vector<std::string>& settings,
                                    const std::optional<std::uint64_t>& seed) {
   if (path.empty() && !swarm.on) {
-    Complain(absl::StrCat(command, " needs a scenario"),
+    Complain(absl::StrCat(command, " requires a scenario"),
              "give a scenario, or --swarm");
     return std::nullopt;
   }

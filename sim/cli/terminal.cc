@@ -154,7 +154,7 @@ int CodeAfterOutput(int code) {
   if (OutError() == 0 || OutError() == EPIPE) return code;
   Complain(
       absl::StrCat("cannot write to stdout: ", std::strerror(OutError())),
-      "the output is incomplete; free some space, or write to another place");
+      "the output is incomplete; free some space, or redirect it elsewhere");
   return sim::kToolFailed;
 }
 

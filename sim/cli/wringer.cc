@@ -26,13 +26,13 @@ void AddInit(CommandLine* line) {
   CLI::App* app =
       line->Add("init", "Write a commented example scenario", run, options);
   app->add_option("verb", options->what,
-                  "kv (the default): our database; programs: unmodified Linux "
-                  "programs; a supported system, such as consul or mongodb; "
-                  "gallery: all scenarios that the documents name")
+                  "kv: the built-in database (default); programs: unmodified "
+                  "Linux programs; SYSTEM: a supported system, such as consul "
+                  "or mongodb; gallery: a directory of example scenarios")
       ->option_text("kv|programs|SYSTEM|gallery");
   app->add_option("-o", options->output,
-                  "The file to write (default: first.toml); for gallery, the "
-                  "directory (.)");
+                  "Output file (default: first.toml); for gallery, the output "
+                  "directory (default: .)");
   CLI::Option* from =
       app->add_option(
              "--from", compose->from,
@@ -46,13 +46,14 @@ void AddInit(CommandLine* line) {
 void AddBundle(CommandLine* line) {
   const auto options = std::make_shared<BundleOptions>();
   CLI::App* app = line->Add(
-      "bundle", "Pack a finding with the files it needs, for another machine",
+      "bundle", "Pack a finding and its files for replay on another machine",
       Bundle, options);
-  app->add_option("finding", options->finding,
-                  "A finding or a capsule of programs")
+  app->add_option(
+         "finding", options->finding,
+         "A finding or capsule from a scenario with system = \"programs\"")
       ->required();
   app->add_option("-o", options->output,
-                  "The file to write (bundle-ID.tar.zst)");
+                  "Output file (default: bundle-ID.tar.zst)");
   line->AddCommon(app);
 }
 
@@ -92,7 +93,7 @@ void AddDoctor(CommandLine* line) {
       line->Add("doctor", "Check that this build gives reliable verdicts",
                 Doctor, doctor);
   app->add_flag("--deep", doctor->deep,
-                "Also compare the digests of all compilers");
+                "Also compare digests across compilers");
   line->AddCommon(app);
 }
 
@@ -105,14 +106,16 @@ void AddCorpus(CommandLine* line) {
       ->required()
       ->option_text("list|add|verify|prune");
   app->add_option("files", corpus->files, "add: scenarios or capsules");
-  app->add_option("--dir", corpus->folder, "Directory of the regressions");
-  app->add_option("--seeds-file", corpus->seeds_file, "File of the seeds");
-  AddSeed(app, &corpus->seed, "add: keep this seed of the file");
+  app->add_option("--dir", corpus->folder, "Directory of regression scenarios");
+  app->add_option("--seeds-file", corpus->seeds_file,
+                  "File that lists the seeds");
+  AddSeed(app, &corpus->seed, "add: store only this seed of the scenario");
   app->add_option("--name", corpus->name, "add: the regression's file name");
-  app->add_option("--fixed-in", corpus->fixed_in, "add: the fixing commit");
-  app->add_flag(
-      "--force", corpus->force,
-      "add: even if it still fails; prune: drop seeds of missing files");
+  app->add_option("--fixed-in", corpus->fixed_in,
+                  "add: the commit that fixed the bug");
+  app->add_flag("--force", corpus->force,
+                "add: accept a scenario that still fails; prune: also drop the "
+                "seeds of missing scenarios");
   line->AddCommon(app);
 }
 
@@ -129,7 +132,7 @@ void AddBisect(CommandLine* line) {
   AddSettings(app, &bisect->settings);
   app->add_option(
       "--violation", bisect->violation,
-      "Violation to look for (that of the capsule or of the bad revision)");
+      "Violation to look for (default: from the capsule or the bad revision)");
   app->add_option("--build", bisect->build, "Command that builds a revision");
   app->add_option("--tool", bisect->tool,
                   "Path of the binary that --build produces");
@@ -144,8 +147,9 @@ void AddQuery(CommandLine* line) {
       line->Add("query", "Run a scenario, then query the cluster's data",
                 QueryScenario, options);
   app->add_option("scenario", options->scenario, "A TOML scenario")->required();
-  app->add_option("query", options->query,
-                  "scan, count, sum, min or max, and keys: *, k1* or [k1, k5)")
+  app->add_option(
+         "query", options->query,
+         "scan, count, sum, min or max, followed by keys: *, k1* or [k1, k5)")
       ->required();
   AddSeed(app, &options->seed);
   AddSettings(app, &options->settings);
@@ -153,46 +157,46 @@ void AddQuery(CommandLine* line) {
 }
 
 void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
-  app->add_option("--setup", options->setup,
-                  "Command that prepares the directory; counts as synced");
+  app->add_option(
+      "--setup", options->setup,
+      "Command that prepares the directory; its writes are treated as synced");
   app->add_option("--run", options->run, "Command to test");
   app->add_option("--verify", options->verify,
                   "Command that fails if data is corrupted or lost");
   app->add_option("--ack", options->ack,
-                  "Printed lines that match this regular expression are "
-                  "acknowledgements, too");
-  app->add_option("--also", options->also,
-                  "Also test: recovery (a second power loss), again (a second "
-                  "run after it), full (a full disk, and syncs that fail)")
+                  "Also treat output lines that match this regular expression "
+                  "as acknowledgements");
+  app->add_option(
+         "--also", options->also,
+         "Also test: recovery (a power loss during recovery), again (a second "
+         "run after the crash), full (a full disk and failed syncs)")
       ->delimiter(',')
       ->check(CLI::IsMember({"recovery", "again", "full"}));
   app->add_option("--html", options->html, "Write an HTML report to this file");
   app->add_option("--junit", options->junit, "Write JUnit XML to this file");
   app->add_option(
       "--real", options->real,
-      "Also cut the power on real file systems, as root: ext4,xfs,btrfs");
+      "Also test on real file systems (requires root): ext4,xfs,btrfs");
   app->add_option("--open", options->open,
                   "Start a shell in the crash state of a finding");
-  app->add_option(
-         "--for", options->seconds,
-         "Seconds for the whole test of a program; 0: no limit (default: 60)")
-      ->check(CLI::Range(0, 1'000'000).description(""));
-  app->add_option("--run-limit", options->run_seconds,
-                  "Seconds after which --run is killed (two thirds of --for, "
-                  "at most 600)")
-      ->check(CLI::Range(1, 1'000'000).description(""));
+  AddSeconds(app, "--for", &options->seconds, /*min=*/0,
+             "Time limit for testing a program, such as 90 (seconds) or 5min; "
+             "0: no limit (default: 60s)");
+  AddSeconds(app, "--run-limit", &options->run_seconds, /*min=*/1,
+             "Time limit for the --run command (default: two thirds of --for, "
+             "at most 10min)");
   AddCount(app, "--max-states", &options->states_max,
            "Max crash states to test for a program");
   app->add_flag("--score", options->score,
-                "After a pass, drop or delay each sync in turn, and count the "
-                "harmful changes that are found");
-  app->add_option("--verify-limit", options->verify_seconds,
-                  "Seconds for one check of a program (default: 30)");
+                "After a pass, drop or delay each sync in turn, and count how "
+                "many of the resulting bugs are detected");
+  AddSeconds(app, "--verify-limit", &options->verify_seconds, /*min=*/1,
+             "Time limit for each run of the --verify command (default: 30s)");
   app->add_option("--tear", options->tear_bytes,
-                  "Size of an atomic write, 512 or 4096 (default: 4096)")
+                  "Atomic write size in bytes: 512 or 4096 (default: 4096)")
       ->check(CLI::IsMember({512, 4096}));
   app->add_flag("--network", options->host_network,
-                "Let the commands use the network of this machine");
+                "Allow the commands to use the host network");
 }
 
 void AddCrashcheck(CommandLine* line) {
@@ -208,37 +212,45 @@ void AddCrashcheck(CommandLine* line) {
       "Test a program, a storage engine or a scenario for crash consistency",
       run, options);
   app->footer(
-      "With --run and --verify: tests any Linux program. It runs once, and the "
-      "check runs on\nthe crash states that a power loss may leave. Both run "
-      "in a "
-      "directory of their own,\n$WRINGER_DIR. Each line that the program "
-      "appends "
-      "to $WRINGER_ACKS is an acknowledgement,\nand the check gets these lines "
-      "back: "
-      "docs/how-to/crashcheck.md.\n\nWithout: runs a few operations and cuts "
-      "the power at every event that changes the disk.\nWhat is not synced may "
-      "be lost, piece by piece: each legal state is recovered, and\nmust hold "
-      "every durable batch and nothing out of order.\n\nWith a scenario: runs "
-      "it many times, each time with one additional power loss of a\nreplica, "
-      "some with a second one during its recovery. Takes --seed, --set and "
-      "--runs;\nall other options are for a storage engine.");
+      "Testing a program (--run and --verify): the program runs once, and the "
+      "--verify command\n"
+      "runs on the crash states that a power loss could leave. Both run in a "
+      "separate directory,\n"
+      "$WRINGER_DIR. Each line that the program appends to $WRINGER_ACKS is an "
+      "acknowledgement,\n"
+      "and is passed to the --verify command. See "
+      "docs/how-to/crashcheck.md.\n\n"
+      "Testing a storage engine (the default): runs a few operations and "
+      "simulates a power loss\n"
+      "after every disk change. Any part of the unsynced data may be lost. "
+      "After recovery from\n"
+      "each crash state, all durable batches must be present, and no batch may "
+      "be out of order.\n\n"
+      "Testing a scenario: runs it many times, each time with an additional "
+      "power loss on one\n"
+      "replica, and sometimes a second one during recovery. Accepts --seed, "
+      "--set and --runs.");
   app->add_option("scenario", options->scenario, "A TOML scenario");
   AddProgram(app, program.get());
   AddSettings(app, &options->settings);
   AddCount(app, "--runs", &options->runs,
            "Max runs of the scenario (default: 500)");
-  app->add_option("--engine", options->engine, "lsm, btree, sqlite or memory");
-  AddCount(app, "--ops", &options->operations, "Operations (default: 24)");
-  app->add_option("--journal", options->journal, "on, or off as in a replica");
-  app->add_option("--file-system", options->file_system,
-                  "posix-strict, ext4-ordered, xfs-like, ...; for a program "
-                  "also several, such as ext4,xfs,btrfs");
   app->add_option(
-      "--depth", options->depth,
-      "Successive power losses, each during the last recovery (default: 1)");
+      "--engine", options->engine,
+      "Storage engine: lsm, btree, sqlite or memory (default: lsm)");
+  AddCount(app, "--ops", &options->operations,
+           "Number of operations (default: 24)");
+  app->add_option("--journal", options->journal,
+                  "The storage engine's own WAL: on or off; replicas run with "
+                  "it off (default: on)");
+  app->add_option("--file-system", options->file_system,
+                  "File system model: posix-strict, ext4-ordered, xfs-like, "
+                  "...; with --run, a list such as ext4,xfs,btrfs");
+  app->add_option("--depth", options->depth,
+                  "Number of successive power losses, each during the previous "
+                  "recovery (default: 1)");
   AddCount(app, "--states", &options->states,
-           "States to try per crash point, a sample if there are more "
-           "(default: 64)");
+           "Max states per crash point; larger sets are sampled (default: 64)");
   AddSeed(app, &options->seed);
   AddRepeated(app, "--mutant", &options->mutants, "Enable a planted bug");
   app->add_option("--case", options->only, "Run a single case, such as 17.5");
@@ -252,13 +264,13 @@ void AddCrashcheck(CommandLine* line) {
 
 void AddCompare(CommandLine* line) {
   const auto options = std::make_shared<sim::CompareOptions>();
-  CLI::App* app =
-      line->Add("compare", "Compare designs under equal workloads and faults",
-                CompareDesigns, options);
+  CLI::App* app = line->Add(
+      "compare", "Compare designs under identical workloads and faults",
+      CompareDesigns, options);
   app->add_option("scenario", options->scenario, "A TOML scenario")->required();
   AddRepeated(app, "--axis", &options->axes,
-              "KEY=A,B: what to vary, such as storage.engine=btree,lsm (the "
-              "file's [matrix])");
+              "KEY=A,B: setting to vary, such as storage.engine=btree,lsm "
+              "(default: the scenario's [matrix])");
   AddRepeated(app, "--relative-to", &options->baseline,
               "KEY=VALUE: the design that others are compared with");
   AddSettings(app, &options->settings);
@@ -282,8 +294,8 @@ void AddCompare(CommandLine* line) {
   app->add_option("--html", options->html, "Write an HTML report to this file");
   AddParts(app, &options->parts);
   app->add_option("--resume", options->resume,
-                  "Use the runs of this results directory, which the parts of "
-                  "an equal comparison have made");
+                  "Reuse the runs in this results directory, from the same "
+                  "comparison started with --parts");
   line->AddCommon(app);
 }
 
@@ -293,28 +305,27 @@ void AddDeploy(CommandLine* line) {
       "deploy", "Deploy a scenario as a real cluster: plan, up, status ...",
       Deploy, options);
   app->footer(
-      "  plan     what `up` would do, and what the result survives; with add, "
-      "replace n3\n"
-      "           or remove n3: what that would do\n"
-      "  up       creates and starts what does not run yet\n"
-      "  status   the state of each node; exit code 1 if one is unhealthy\n"
-      "  restart  one node at a time, the leader last\n"
-      "  add      a new node joins\n"
-      "  replace  a new node replaces another, such as n3\n"
-      "  remove   a node leaves\n"
-      "  rotate   replaces keys while the nodes serve, as `rotate FILE "
-      "secret`;\n"
-      "           or certificates, or authority\n"
-      "  down     stops the nodes; their data stays\n"
-      "  rescue   most disks are lost: a new cluster with the data that is "
-      "left\n"
-      "  backup   writes all data of the running cluster into a new directory, "
-      "as "
-      "`backup FILE saved`;\n"
-      "           with an earlier one, only what has changed since: `backup "
+      "  plan     Show what `up` would do and how many node failures the "
+      "cluster tolerates;\n"
+      "           also previews a change: `plan FILE add|replace n3|remove "
+      "n3`\n"
+      "  up       Create and start the nodes that are not running\n"
+      "  status   Show the state of each node; exit code 1 if any is "
+      "unhealthy\n"
+      "  restart  Restart the nodes one at a time, the leader last\n"
+      "  add      Add a node\n"
+      "  replace  Replace a node with a new one: `replace FILE n3`\n"
+      "  remove   Remove a node: `remove FILE n3`\n"
+      "  rotate   Rotate keys without downtime: `rotate FILE "
+      "secret|certificates|authority`\n"
+      "  down     Stop the nodes and keep their data\n"
+      "  rescue   Rebuild the cluster from the remaining data after most disks "
+      "are lost\n"
+      "  backup   Back up the running cluster to a new directory: `backup FILE "
+      "saved`;\n"
+      "           for an incremental backup, add the previous one: `backup "
       "FILE new saved`\n"
-      "  restore  a new cluster with the data of a backup, as `restore FILE "
-      "saved new`");
+      "  restore  Create a new cluster from backups: `restore FILE saved new`");
   app->add_option("verb", options->verb)
       ->required()
       ->option_text(
@@ -324,9 +335,9 @@ void AddDeploy(CommandLine* line) {
                   "A TOML scenario with a [deployment] table")
       ->required();
   app->add_option("nodes", options->nodes,
-                  "Only these nodes, as n2 n3; or the directory of a backup");
+                  "Nodes to act on, such as n2 n3; or backup directories");
   app->add_option("--binary", options->binary,
-                  "wringerd (the one of this build)");
+                  "Path of the wringerd binary (default: from this build)");
   AddSettings(app, &options->settings);
   line->AddCommon(app);
 }
@@ -340,8 +351,7 @@ void AddPlayground(CommandLine* line) {
                             "Watch a cluster and inject faults in the browser",
                             run, options);
   app->add_option("--dir", options->folder, "The directory to serve");
-  app->add_option("--port", options->port,
-                  "Port on this machine (default: 8931)")
+  app->add_option("--port", options->port, "Local port (default: 8931)")
       ->check(CLI::Range(1, 65535));
   AddOff(app, "--no-open", &options->open, "Do not open a browser");
 }
@@ -354,33 +364,31 @@ void AddCheck(CommandLine* line) {
       ->required();
   app->add_option(
       "--model", options->model,
-      "Model of a Jepsen history: cas-register, multi-register, mutex, kv; of "
-      "transactions: list-append, rw-register, bank, set, set-full, counter, "
-      "queue");
+      "Data model of a Jepsen history: cas-register, multi-register, mutex, "
+      "kv, list-append, rw-register, bank, set, set-full, counter, queue");
   app->add_option("--level", options->level,
-                  "linearizable (the default) or all");
+                  "Checks to run: linearizable or all (default: linearizable)");
   app->add_option(
       "--format", options->format,
-      "wringer, jepsen-edn, jepsen-json, jepsen-log, porcupine-kv; detected by "
-      "default. The file may be compressed with gzip or zstd");
+      "wringer, jepsen-edn, jepsen-json, jepsen-log, porcupine-kv (default: "
+      "auto-detect). The file may be compressed with gzip or zstd");
   app->add_option("--initial", options->initial,
-                  "Initial value of a register (nil by default) or a counter "
-                  "(0), or the sum of a bank");
-  app->add_option(
-      "--nil-reads", options->nil_reads,
-      "What a Jepsen read of nil means: any value (any, the default), or no "
-      "value (absent)");
+                  "Initial value of a register (default: nil) or counter "
+                  "(default: 0), or the total balance of a bank");
+  app->add_option("--nil-reads", options->nil_reads,
+                  "Meaning of a Jepsen read of nil: any (the value is unknown) "
+                  "or absent (there was no value) (default: any)");
   app->add_option(
       "--isolation", options->isolation,
-      "What transactions must satisfy: strict-serializable (the default), "
-      "serializable, snapshot-isolation, repeatable-read, causal, read-atomic, "
-      "read-committed, read-uncommitted, or a name of Elle");
+      "Isolation level to check: strict-serializable (default), serializable, "
+      "snapshot-isolation, repeatable-read, causal, read-atomic, "
+      "read-committed, read-uncommitted, or an Elle consistency model name");
   app->add_option("--order", options->order,
-                  "The order that transactions must also respect: none, "
+                  "Additional ordering constraint on transactions: none, "
                   "session or real-time");
   app->add_option("--sort-by", options->sort_by,
-                  "What orders the events of a Jepsen history: lines or time. "
-                  "By default the lines, unless :time contradicts them");
+                  "Event order of a Jepsen history: lines or time (default: "
+                  "lines, unless :time contradicts them)");
   app->add_option("--html", options->html,
                   "Write an HTML report with a diagram of each finding");
   app->add_option("--budget", options->budget, "Max search steps");
@@ -388,15 +396,15 @@ void AddCheck(CommandLine* line) {
 }
 
 void AddExamples(CLI::App* top) {
-  top->footer(
-      absl::StrCat("To get started:\n  ", sim::ProgramName(), " init\n  ",
-                   sim::ProgramName(),
-                   " first.toml\n\n"
-                   "A sweep groups failures with one cause into a bucket, and "
-                   "saves an example as a\n"
-                   "finding. Its capsule is the file that replays the run.\n"
-                   "Exit codes: 0 pass, 1 failure, 2 invalid input, 4 "
-                   "inconclusive; `help --man` has all."));
+  top->footer(absl::StrCat(
+      "To get started:\n  ", sim::ProgramName(), " init\n  ",
+      sim::ProgramName(),
+      " first.toml\n\n"
+      "A sweep groups failures with the same cause into a bucket and saves one "
+      "example\n"
+      "as a finding. The finding's capsule is the file that replays the run.\n"
+      "Exit codes: 0 pass, 1 failure, 2 invalid input, 4 inconclusive (full "
+      "list: `help --man`)."));
   for (CLI::App* app : top->get_subcommands({})) {
     const std::string more = app->get_footer();
     app->footer(absl::StrCat(more, more.empty() ? "" : "\n\n",

@@ -75,7 +75,7 @@ absl::Status EngineLife::Run(
   world_.RemoveObserver(this);
   return done || stop == StopReason::kStopped
              ? absl::OkStatus()
-             : absl::DeadlineExceededError("the engine does not return");
+             : absl::DeadlineExceededError("the engine did not return");
 }
 
 void EngineLife::AfterEvent(const EventRecord&) {

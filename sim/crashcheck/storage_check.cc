@@ -121,7 +121,7 @@ absl::StatusOr<StorageCheckResult> Explorer::Run() {
   }
   if (deepest_ < options_.only.size() && !result_.violation) {
     return absl::NotFoundError(
-        absl::StrCat("there is no case ", ToText(options_.only)));
+        absl::StrCat("unknown case ", ToText(options_.only)));
   }
   return std::move(result_);
 }
@@ -130,7 +130,7 @@ void Explorer::RunWorkload(EngineLife* life) {
   const auto body = [&](StorageEngine& engine) {
     const auto opened = engine.Open();
     if (!opened.ok()) {
-      return Fail(absl::StrCat("an empty disk is refused: ",
+      return Fail(absl::StrCat("the engine failed to open an empty disk: ",
                                opened.status().message()));
     }
     for (const StorageOperation& operation : workload_.operations) {
@@ -138,8 +138,9 @@ void Explorer::RunWorkload(EngineLife* life) {
       bounds_.applied = std::max(bounds_.applied, operation.sequence);
       const absl::Status done = Do(operation, &engine);
       if (!done.ok()) {
-        return Fail(absl::StrCat("operation ", operation_,
-                                 " fails on a healthy disk: ", done.message()));
+        return Fail(
+            absl::StrCat("operation ", operation_,
+                         " failed on a healthy disk: ", done.message()));
       }
     }
     life->fibers().Sleep(kAfterwards);
@@ -284,7 +285,7 @@ void Explorer::CrashAfterWrite(EngineLife* life, std::uint64_t point,
   Crash(life, {.durable = sequence, .applied = sequence}, point,
         kStatesAfterWrite,
         absl::StrCat(
-            "after the recovery from the power loss before, and after batch ",
+            "after recovery from the previous power loss, and after batch ",
             sequence, ", durable: put ", kKeyAfter));
   continued_ = now.before;
 }
@@ -324,9 +325,9 @@ std::uint64_t Explorer::RecoverOnce(const DurableImage& image,
       now.durable =
           std::max(now.durable, life.engine().durable_sequence().value());
     }
-    fewest = std::min(fewest,
-                      Crash(&life, now, point, options_.states,
-                            "during the recovery from the power loss before"));
+    fewest =
+        std::min(fewest, Crash(&life, now, point, options_.states,
+                               "during recovery from the previous power loss"));
   };
   const absl::Status ended = life.Run(body, on_change);
   NoteMutants(life);
@@ -335,13 +336,13 @@ std::uint64_t Explorer::RecoverOnce(const DurableImage& image,
     const absl::Status& why = !ended.ok()    ? ended
                               : !report.ok() ? report.status()
                                              : read;
-    Fail(absl::StrCat("recovery fails: ", why.message()));
+    Fail(absl::StrCat("recovery failed: ", why.message()));
     return fewest;
   }
   const std::uint64_t found = report->recovered.value();
   std::string wrong = Judge(found, contents, bounds);
   if (wrong.empty() && !written.ok()) {
-    wrong = absl::StrCat("the first write after the recovery fails: ",
+    wrong = absl::StrCat("the first write after recovery failed: ",
                          written.message());
   }
   if (!wrong.empty()) {
@@ -383,14 +384,14 @@ std::string Explorer::Judge(std::uint64_t found,
       return absl::StrCat("key ", key, " is missing after batch ", found);
     }
     if (it->second != value) {
-      return absl::StrCat("key ", key, " has a wrong value after batch ",
+      return absl::StrCat("key ", key, " has the wrong value after batch ",
                           found);
     }
   }
   for (const auto& [key, value] : contents) {
     if (expected.contains(key)) continue;
-    return absl::StrCat("key ", key, " is there after batch ", found,
-                        ", and should not be");
+    return absl::StrCat("key ", key, " unexpectedly exists after batch ",
+                        found);
   }
   return "";
 }
@@ -443,7 +444,7 @@ absl::StatusOr<StorageCheckResult> CheckStorage(
   const std::vector<std::string> engines = storage::StorageEngineNames();
   if (!absl::c_linear_search(engines, options.engine.engine)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("no storage engine \"", options.engine.engine, "\""));
+        absl::StrCat("unknown storage engine \"", options.engine.engine, "\""));
   }
   return Explorer(options, *std::move(disk), progress).Run();
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/hash.h"
+#include "reports/report/from_history.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/verdict/judge.h"
 #include "sim/verdict/signature.h"
@@ -64,6 +65,11 @@ Price PriceOf(const RunResult& result) {
     if (stream.reads) continue;
     price.outage =
         std::max(price.outage, stream.service.longest_wait().length());
+  }
+  const Nanos end = result.load_ended - result.load_began;
+  for (const auto& leader : reports::LeadersOf(result.history, end)) {
+    price.has_leader = true;
+    price.lost_leader |= leader.to_ns > 0 && leader.to_ns < end;
   }
   return price;
 }

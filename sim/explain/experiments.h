@@ -20,6 +20,8 @@ struct Price {
   Nanos write = 0;           // median write latency
   Nanos outage = 0;          // the longest time without a write
   std::uint64_t writes = 0;  // acknowledged
+  bool has_leader = false;
+  bool lost_leader = false;  // a leader's term ended during the load
 };
 Price PriceOf(const RunResult& result);
 

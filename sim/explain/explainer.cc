@@ -16,10 +16,9 @@ namespace {
 // "n1, n2 crashed".
 std::string PastText(const LedgerEntry& entry) {
   const FaultPhrases& words = InfoOf(entry.fault.kind).words;
-  const char* text = *words.past != '\0' ? words.past : words.now;
-  if (entry.nodes.size() > 1 && words.past_many != nullptr)
-    text = words.past_many;
-  return absl::Substitute(text, NodeNames(entry.nodes), entry.target);
+  return FaultPhrase(*words.past != '\0' ? words.past : words.now,
+                     words.past_many, entry.nodes.size(),
+                     NodeNames(entry.nodes), entry.target);
 }
 
 // The faults that were active when the wait began, or for most of it.
@@ -63,6 +62,18 @@ std::string UsualError(const RunResult& result,
 
 }  // namespace
 
+std::string FaultPhrase(const char* one, const char* many, std::size_t count,
+                        Slice nodes, Slice target) {
+  constexpr Slice kOwner = " of $0";
+  std::string format = count > 1 && many != nullptr ? many : one;
+  const std::size_t owner = format.find(ToStd(kOwner));
+  if (count > 1 && many == nullptr && owner != std::string::npos) {
+    format.erase(owner, kOwner.size());
+    format += " on $0";
+  }
+  return absl::Substitute(format, nodes, target);
+}
+
 Reason Explainer::WhyUnserved(const Scenario&, const RunResult& result,
                               const Streams& streams,
                               const reports::ServedStream& stream,
@@ -70,7 +81,7 @@ Reason Explainer::WhyUnserved(const Scenario&, const RunResult& result,
   std::vector<std::string> parts = FaultsDuring(result.ledger, time);
   const std::string error =
       UsualError(result, CallsOf(result, streams, stream), time);
-  if (!error.empty() && error != "no answer") {
+  if (!error.empty() && error != "no response") {
     parts.push_back(absl::StrCat("calls failed with \"", error, "\""));
   }
   if (parts.empty()) return {kNoReason};

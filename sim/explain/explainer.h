@@ -17,9 +17,15 @@ inline constexpr char kNoReason[] = "no response came in time";
 
 // Why clients were not served.
 struct Reason {
-  std::string text;    // a phrase for a sentence: "no node led group 2"
+  std::string text;    // a phrase for a sentence: "group 2 had no leader"
   bool known = false;  // false: `text` describes only the symptom
 };
+
+// Fills in a phrase of FaultPhrases for `count` nodes, which `nodes` names.
+// `many` is the form for several nodes. If it is null, "the disk of $0 was
+// slow" becomes "the disk was slow on n1, n2".
+std::string FaultPhrase(const char* one, const char* many, std::size_t count,
+                        Slice nodes, Slice target);
 
 class Explainer {
  public:

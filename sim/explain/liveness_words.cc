@@ -11,7 +11,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "engine/base/check.h"
 #include "engine/base/counted.h"
+#include "reports/report/check_labels.h"
 #include "reports/report/figures.h"
 #include "sim/explain/explainer.h"
 #include "sim/harness/system/system.h"
@@ -33,21 +35,22 @@ using reports::VerdictLine;
 constexpr Nanos kLongOutage = 2 * kSecond;
 constexpr std::size_t kKeysShown = 8;
 
-std::string NameOf(const Stream& stream, bool exact) {
+std::string NameOf(const JudgedRun& run, const Stream& stream, bool exact) {
+  if (HasPlainRequests(run.result)) return exact ? "request" : "requests";
   constexpr const char* kExact[] = {"write", "delete", "compare-and-set",
                                     "read",  "scan",   "transaction"};
   constexpr const char* kLoose[] = {"writes", "deletes", "compare-and-sets",
                                     "reads",  "scans",   "transactions"};
   return absl::StrCat(
       (exact ? kExact : kLoose)[std::size_t(stream.request)],
-      stream.group == 0 ? "" : absl::StrCat(" of group ", stream.group));
+      stream.group == 0 ? "" : absl::StrCat(" in group ", stream.group));
 }
 
-// " without n2, n5, failed permanently"; empty if every node was healed.
+// " without n2, n5, which failed permanently"; empty if every node was healed.
 std::string WithoutText(const RunResult& result) {
   if (result.lost.empty()) return "";
   return absl::StrCat(" without ", NodeNames(result.lost),
-                      ", failed permanently");
+                      ", which failed permanently");
 }
 
 std::string WaivedText(const Scenario& scenario, const Waived& waived) {
@@ -65,13 +68,17 @@ std::string ListText(const std::vector<std::string>& keys) {
 // ---- outages ----
 
 // ", though the last fault ended at 12.0 s", or what else disturbed last.
-std::string DisturbanceText(const JudgedRun& run, const Interval& time) {
+std::string DisturbanceText(const JudgedRun& run, const Outage& outage) {
+  const Interval& time = outage.time;
   Nanos fault = -1;
   for (const LedgerEntry& entry : run.result.ledger.entries()) {
     if (entry.verdict() != FaultVerdict::kEffective) continue;
     if (entry.fired_at >= time.to_ns) continue;
-    if (entry.ended_at < 0 || entry.ended_at >= time.to_ns) {
-      return ", though the system had the nodes that it needs";
+    // The end of a fault is a reason only if the outage outlasts it for long.
+    const bool until_end = entry.ended_at > time.from_ns &&
+                           entry.ended_at + outage.recovery_time > time.to_ns;
+    if (entry.ended_at < 0 || entry.ended_at >= time.to_ns || until_end) {
+      return ", though enough nodes were available";
     }
     fault = std::max(fault, entry.ended_at);
   }
@@ -80,10 +87,10 @@ std::string DisturbanceText(const JudgedRun& run, const Interval& time) {
     const Nanos end = EndOfBursts(change);
     if (end < time.to_ns) burst = std::max(burst, end);
   }
-  if (fault < 0 && burst < 0) return ", and no fault explains it";
+  if (fault < 0 && burst < 0) return ", with no fault active";
   return absl::StrCat(", though the ",
-                      burst > fault ? "burst of load" : "last fault",
-                      " ended at ", ShortDuration(std::max(fault, burst)));
+                      burst > fault ? "load burst" : "last fault", " ended at ",
+                      ShortDuration(std::max(fault, burst)));
 }
 
 std::string CauseText(const JudgedRun& run, const Outage& outage) {
@@ -119,76 +126,84 @@ std::string PerSecondText(const reports::Tally& calls, const Interval& time) {
                        : absl::StrCat(tenths / 10, ".", tenths % 10);
 }
 
-// "only 62.1 % of 580 write calls succeeded from 7 s to 18 s, against 100 %
+// "only 62.1 % of 580 write calls succeeded from 7 s to 18 s, versus 100 %
 // without faults".
 std::string DegradationText(const JudgedRun& run, const Outage& outage) {
   const std::string time =
       absl::StrCat(" from ", ShortDuration(outage.time.from_ns), " to ",
-                   ShortDuration(outage.time.to_ns), ", against ");
+                   ShortDuration(outage.time.to_ns), ", versus ");
   const std::string text =
       outage.kind == Outage::Kind::kSlow
           ? absl::StrCat("only ", PerSecondText(outage.calls, outage.time),
                          " operations per second succeeded", time,
                          PerSecondText(outage.control, outage.time))
-          : absl::StrCat("only ",
-                         reports::ShareText(outage.calls.OkPerMillion()),
-                         " of ", CountText(outage.calls.all), " ",
-                         NameOf(outage.stream, true), " calls succeeded", time,
-                         reports::ShareText(outage.control.OkPerMillion()));
+          : absl::StrCat(
+                "only ", reports::ShareText(outage.calls.OkPerMillion()),
+                " of ", CountText(outage.calls.all), " ",
+                NameOf(run, outage.stream, true), " calls succeeded", time,
+                reports::ShareText(outage.control.OkPerMillion()));
   if (outage.waiver) {
-    return absl::StrCat(text, " in a run without faults; not judged: ",
+    return absl::StrCat(text, " in a run without faults; not checked: ",
                         Info(*outage.waiver).reason);
   }
   return absl::StrCat(text, " in a run without faults",
-                      DisturbanceText(run, outage.time));
+                      DisturbanceText(run, outage));
 }
 
 std::string SlowRecoveryText(const JudgedRun& run, const Outage& outage) {
   return absl::StrCat(
-      "slow recovery: ", NameOf(outage.stream, false), " still failed from ",
-      ShortDuration(outage.time.from_ns), " to ",
+      "slow recovery: ", NameOf(run, outage.stream, false),
+      " still failed from ", ShortDuration(outage.time.from_ns), " to ",
       ShortDuration(outage.time.to_ns),
-      ", after the last fault had ended, but the recovery time is ",
+      ", after the last fault had ended; the allowed recovery time is ",
       ShortDuration(outage.recovery_time),
       AllowanceText(run.result.liveness, outage.time.length()));
 }
 
 // "none of 3,402 writes succeeded from 13.2 s to 20 s, though the last fault
-// ended at 12.0 s: no node led".
+// ended at 12.0 s: there was no leader".
 std::string OutageText(const JudgedRun& run, const Outage& outage) {
   if (outage.kind != Outage::Kind::kDown) return DegradationText(run, outage);
   const reports::Tally& calls = outage.calls;
-  std::string text = absl::StrCat(
-      calls.ok == 0 ? "none" : absl::StrCat("only ", CountText(calls.ok)),
-      " of ", CountText(calls.all), " ", NameOf(outage.stream, false),
-      " succeeded from ", ShortDuration(outage.time.from_ns), " to ",
-      ShortDuration(outage.time.to_ns));
+  const std::string when =
+      absl::StrCat(" from ", ShortDuration(outage.time.from_ns), " to ",
+                   ShortDuration(outage.time.to_ns));
+  std::string text =
+      calls.all == 1 && calls.ok == 0
+          ? absl::StrCat("the only ", NameOf(run, outage.stream, true), when,
+                         " did not succeed")
+          : absl::StrCat(calls.ok == 0
+                             ? "none"
+                             : absl::StrCat("only ", CountText(calls.ok)),
+                         " of ", CountText(calls.all), " ",
+                         NameOf(run, outage.stream, false), " succeeded", when);
   if (outage.waiver) {
     return absl::StrCat(text, "; not required: ", Info(*outage.waiver).reason);
   }
   if (outage.remains_without.empty()) {
-    absl::StrAppend(&text, DisturbanceText(run, outage.time),
+    absl::StrAppend(&text, DisturbanceText(run, outage),
                     CauseText(run, outage));
   } else {
     absl::StrAppend(
-        &text, "; the outage remains when a rerun removes ",
-        ListText(outage.remains_without), ", and nothing else waives it",
+        &text, "; the outage also occurs in a rerun without ",
+        ListText(outage.remains_without), ", and no other waiver applies",
         outage.open ? ""
                     : AllowanceText(run.result.liveness, outage.time.length()));
   }
   const std::optional<bool>& control =
       run.result.liveness.served_without_faults;
   if (outage.capacity) {
-    return absl::StrCat(
-        text,
-        "; the load is too high, and clients that wait for each response get ",
-        CountText(*outage.capacity), " in that time");
+    return absl::StrCat(text,
+                        "; the load is too high: closed-loop clients complete ",
+                        CountText(*outage.capacity), " in that time");
   }
   if (control == false) {
     return text + "; the load is too high even without faults";
   }
   if (control == true && outage.open) {
-    text += "; a single client is served, and so is this load without faults";
+    text +=
+        "; the system serves a single client, and handles this load without "
+        "faults";
   }
   return text;
 }
@@ -211,7 +226,7 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
     return absl::StrCat(
         "slow recovery: ", NodeName(first.node), also, " was ready only ",
         ShortDuration(first.waited),
-        " after the faults were healed, but the recovery time is ",
+        " after the faults were healed; the allowed recovery time is ",
         ShortDuration(facts.recovery_time), AllowanceText(facts, first.waited));
   }
   return absl::StrCat(
@@ -223,16 +238,21 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
 
 std::string UnansweredText(const JudgedRun& run, const Unanswered& one) {
   std::string text = absl::StrCat(
-      "no ", NameOf(one.stream, true),
+      "no ", NameOf(run, one.stream, true),
       one.key.empty() ? "" : absl::StrCat(" of \"", one.key, "\""),
-      " is answered", one.node == kNoNode ? "" : " by " + NodeName(one.node),
-      " in ", ShortDuration(one.waited),
-      one.under_faults ? " while the permanent faults last"
+      " succeeded", one.node == kNoNode ? "" : " on " + NodeName(one.node),
+      " within ", ShortDuration(one.waited),
+      one.under_faults ? " under the permanent faults"
                        : WithoutText(run.result),
       one.error.empty() ? "" : absl::StrCat(" (", one.error, ")"));
   if (one.waived) {
     return absl::StrCat(
         text, "; not required: ", WaivedText(run.scenario, *one.waived));
+  }
+  // Only the first line about a stream describes its outage.
+  for (const Unanswered& earlier : run.result.liveness.unanswered) {
+    if (&earlier == &one) break;
+    if (earlier.stream == one.stream && !earlier.waived) return text;
   }
   const auto& outages = run.result.liveness.outages;
   const auto lasts = [](const Outage& other) {
@@ -265,7 +285,7 @@ std::string DeadText(const JudgedRun& run) {
       absl::c_all_of(result.shards.back().map->Shards(),
                      [&](const auto& shard) { return is_dead(shard.group); })) {
     const Unanswered& first = *dead.begin()->second;
-    return absl::StrCat("no ", what(first), " is answered any more: ",
+    return absl::StrCat(what(first), "s no longer succeed: ",
                         WaivedText(run.scenario, *first.waived));
   }
   const ShardMap& map = *result.shards.back().map;
@@ -276,7 +296,7 @@ std::string DeadText(const JudgedRun& run) {
       if (shard.group == group) ranges.push_back(shard.keys);
     }
     absl::StrAppend(&text, text.empty() ? "" : "; ", "group ", group,
-                    " answers no ", what(*one), " any more (",
+                    " no longer serves ", what(*one), "s (",
                     absl::StrJoin(ranges, ", "),
                     "): ", WaivedText(run.scenario, *one->waived));
   }
@@ -284,17 +304,17 @@ std::string DeadText(const JudgedRun& run) {
   for (reports::KeyId i = 0; i < result.history.key_count(); ++i) {
     keys += is_dead(map.GroupOf(result.history.key_name(i)));
   }
-  absl::StrAppend(&text, ". These are ", keys, " of ",
+  absl::StrAppend(&text, ". This affects ", keys, " of ",
                   result.history.key_count(),
-                  " keys; the other groups still answer");
+                  " keys; the other groups are still available");
   std::vector<std::string> locked = result.liveness.locked_keys;
   std::erase_if(locked, [&](const std::string& key) {
     return is_dead(map.GroupOf(key));
   });
   if (locked.empty()) return text;
-  return absl::StrCat(text, ", but undecided transactions keep ",
-                      Counted(locked.size(), "key"),
-                      " of them locked permanently: ", ListText(locked));
+  return absl::StrCat(
+      text, ", but undecided transactions keep ", Counted(locked.size(), "key"),
+      " in those groups locked permanently: ", ListText(locked));
 }
 
 // ---- settling and background work ----
@@ -308,14 +328,6 @@ std::string SettlingText(const RunResult& result) {
                       WithoutText(result), ": ", result.stuck_on);
 }
 
-Slice WorkName(Rule rule) {
-  return rule == Rule::kLocksEnd      ? "transactions end"
-         : rule == Rule::kMoveEnds    ? "shard moves end"
-         : rule == Rule::kUpgradeEnds ? "upgrade ends"
-         : rule == Rule::kIndexEnds   ? "index is completed"
-                                      : "rebuild ends";
-}
-
 std::string WorkText(const JudgedRun& run, const RuleResult& result) {
   const LivenessFacts& facts = run.result.liveness;
   const BackgroundWork& work = facts.unfinished[result.evidence];
@@ -327,14 +339,14 @@ std::string WorkText(const JudgedRun& run, const RuleResult& result) {
           ? "a transaction still locks " + (facts.locked_keys.empty()
                                                 ? "all keys of " + node
                                                 : ListText(facts.locked_keys))
-      : work.rule == Rule::kMoveEnds    ? "a shard still moves"
+      : work.rule == Rule::kMoveEnds    ? "a shard is still being moved"
       : work.rule == Rule::kUpgradeEnds ? node + " still has the old format"
       : work.rule == Rule::kIndexEnds   ? node + " has an incomplete index"
                                         : node + " has not recovered its data";
   if (result.waiver) {
     return absl::StrCat(text, "; not required: ", Info(*result.waiver).reason);
   }
-  return text + ", and nothing changes any more";
+  return text + ", and no progress is being made";
 }
 
 std::string HeldText(const JudgedRun& run, Rule rule) {
@@ -349,14 +361,14 @@ std::string HeldText(const JudgedRun& run, Rule rule) {
                         " ready at the end");
   }
   if (rule == Rule::kCarriesLoad) {
-    return "each kind of operation is back at its usual success rate";
+    return "all operation types are back at their normal success rate";
   }
   if (rule != Rule::kServes) return "";
   const bool faults =
       absl::c_any_of(run.result.ledger.entries(),
                      [](const LedgerEntry& entry) { return entry.fired; });
   return absl::StrCat(
-      "each kind of operation is answered",
+      "all operation types succeed",
       faults ? " after the faults" : " until the end of the run");
 }
 
@@ -370,7 +382,7 @@ std::string UntestedText(const JudgedRun& run, Rule rule) {
   return absl::StrCat(
       facts.clients_stopped < facts.recovery_time
           ? "not checked: the load is shorter than the"
-          : "not checked: service was never required for the whole",
+          : "not checked: service was never required for a full",
       " recovery time of ", ShortDuration(facts.recovery_time));
 }
 
@@ -386,37 +398,53 @@ std::string StartFailureText(Slice failure) {
     }
   }
   return absl::StrCat(
-      "after a fault during its first start, the system does ",
-      "not start: ", absl::StripSuffix(lines.front(), ". Its last lines:"),
+      "the system fails to start after a fault during its first start: ",
+      absl::StripSuffix(lines.front(), ". Last output:"),
       output.empty() ? "" : "; last output: ", output);
 }
 
-Slice LabelOf(Rule rule) {
+reports::CheckLabels LivenessLabels(Rule rule) {
   switch (rule) {
     case Rule::kSurvives:
-      return "survives";
+      return {"fault tolerance", "survives the faults",
+              "permanently unavailable"};
     case Rule::kSettles:
+      return {"quiescence", "becomes idle", "did not become idle"};
     case Rule::kSettlesInTime:
-      return "becomes idle";
+      return {"quiescence", "becomes idle", "did not become idle in time"};
     case Rule::kAnswers:
+      return {"progress", "serves requests", "no responses"};
     case Rule::kServes:
-      return "serves requests";
+      return {"progress", "serves requests", "requests not served"};
     case Rule::kCarriesLoad:
-      return "recovers after faults";
+      return {"recovery after faults", "recovers after faults",
+              "did not recover"};
     case Rule::kNodesRecover:
-      return "nodes recover";
+      return {"node recovery", "nodes recover", "node did not recover"};
     case Rule::kReadyInTime:
-      return "ready in time";
+      return {"startup time", "ready in time", "slow startup"};
     case Rule::kRecoversInTime:
-      return "recovers in time";
+      return {"recovery time", "recovers in time", "slow recovery"};
     case Rule::kAvailable:
-      return "available";
+      return {"outage duration", "available", "unavailable"};
     case Rule::kDetector:
-      return "detectors agree";
+      return {"failure detection", "failure detectors agree",
+              "healthy node suspected"};
     case Rule::kNoHalt:
-      return "no unexpected halt";
+      return {"node stability", "no unexpected halt", "unexpected halt"};
+    case Rule::kLocksEnd:
+      return {"lock release", "locks released", "locks not released"};
+    case Rule::kMoveEnds:
+      return {"shard moves", "shard moves finished",
+              "shard move did not finish"};
+    case Rule::kUpgradeEnds:
+      return {"upgrade", "upgrade finished", "upgrade did not finish"};
+    case Rule::kIndexEnds:
+      return {"index build", "index build finished",
+              "index build did not finish"};
     default:
-      return WorkName(rule);
+      WR_CHECK(rule == Rule::kRebuildEnds);
+      return {"replica rebuild", "rebuild finished", "rebuild did not finish"};
   }
 }
 
@@ -521,9 +549,8 @@ void AddFailedCalls(const JudgedRun& run, std::vector<VerdictLine>* lines) {
     if (call.outcome == reports::Outcome::kOk) return;
     ++failed;
     const bool refused = call.outcome == reports::Outcome::kFail;
-    ++errors[std::string(!error.empty() ? error
-                         : refused      ? otherwise
-                                        : "no answer")];
+    if (error.empty()) error = refused ? otherwise : "no response";
+    ++errors[std::string(error)];
   };
   for (const auto& op : history.ops()) {
     count(op, history.name(op.error), "refused");
@@ -540,20 +567,21 @@ void AddFailedCalls(const JudgedRun& run, std::vector<VerdictLine>* lines) {
                                                             errors.end());
   absl::c_stable_sort(
       sorted, [](const auto& a, const auto& b) { return a.second > b.second; });
-  std::string text = absl::StrCat(
-      CountText(failed), " of ", CountText(all), " operations of the load (",
-      reports::ShareText(failed * 1'000'000 / all), ")");
+  std::string text =
+      absl::StrCat(CountText(failed), " of ", CountText(all),
+                   all == 1 ? " operation (" : " operations (",
+                   reports::ShareText(failed * 1'000'000 / all), ")");
   // Errors that contain ids or counters are all different.
   constexpr std::size_t kListedErrors = 5;
   sorted.resize(std::min(sorted.size(), kListedErrors));
   std::uint64_t others = failed;
   for (const auto& [error, times] : sorted) {
-    absl::StrAppend(&text, error == sorted[0].first ? ": " : ", ",
-                    CountText(times), " ", error);
+    absl::StrAppend(&text, error == sorted[0].first ? ": " : ", ", error, " (",
+                    CountText(times), ")");
     others -= times;
   }
   if (others > 0) {
-    absl::StrAppend(&text, ", and ", CountText(others), " with other errors");
+    absl::StrAppend(&text, ", other errors (", CountText(others), ")");
   }
   lines->push_back({2 * failed > all ? LineSign::kWarning : LineSign::kNeutral,
                     "refused or timed out", std::move(text), ""});
@@ -570,21 +598,21 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
   const RunResult& facts = run.result;
   switch (result.rule) {
     case Rule::kAnswers:
-      return "no operation was ever answered";
+      return "no operation ever received a response";
     case Rule::kSurvives: {
       const std::string damage = DamageText(facts);
       return absl::StrCat(DeadText(run), damage.empty() ? "" : "; ", damage);
     }
     case Rule::kSettles:
-      if (result.waiver) return "no; not required: " + WhyNoRecovery(run);
+      if (result.waiver) return "not required: " + WhyNoRecovery(run);
       if (result.status == RuleStatus::kUndecided) {
         return absl::StrCat("still busy after ", ShortDuration(facts.waited),
                             ": ", facts.stuck_on);
       }
       return absl::StrCat(facts.stuck_on, ", ", ShortDuration(facts.waited),
                           facts.lost.empty()
-                              ? " after everything healed"
-                              : " after the healthy core healed");
+                              ? " after all faults were healed"
+                              : " after the core nodes were healed");
     case Rule::kSettlesInTime:
       return absl::StrCat(SettlingText(facts), "   (limit ",
                           ShortDuration(*run.scenario.expect.converges), ")");
@@ -621,8 +649,8 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
       }
       return absl::StrCat(NodeName(halt.node), " halted", when,
                           halt.remains_without_faults
-                              ? ", also in a rerun without its disk faults: "
-                              : ", and no disk fault explains it: ",
+                              ? " (also in a rerun without its disk faults): "
+                              : " (not due to a disk fault): ",
                           halt.why);
     }
     default:
@@ -633,10 +661,17 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
 std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
                                         const RuleResult& result) {
   if (IsToldElsewhere(run, result)) return std::nullopt;
-  VerdictLine line{LineSign::kNeutral, std::string(LabelOf(result.rule)), "",
-                   ""};
+  const reports::CheckLabels labels = LivenessLabels(result.rule);
+  VerdictLine line{LineSign::kNeutral, labels.property, "", ""};
+  if (result.status == RuleStatus::kViolated) line.outcome = labels.violated;
+  if (result.rule == Rule::kServes && result.status == RuleStatus::kViolated &&
+      run.result.liveness.start_failure.empty()) {
+    const NodeId node = run.result.liveness.unanswered[result.evidence].node;
+    if (node != kNoNode) line.outcome = "not served by " + NodeName(node);
+  }
   if (result.status == RuleStatus::kHeld) {
     line.sign = LineSign::kHolds;
+    line.outcome = labels.held;
     // Only an overload that the system has survived is evidence for these
     // rules.
     const bool overloaded = result.evidence != kNoEvidence &&
@@ -700,7 +735,7 @@ void AddFinalReads(const JudgedRun& run, std::vector<VerdictLine>* lines) {
     parts.push_back("every key read from " + NodeNames(reads.read_from));
   }
   if (!reads.refusing.empty()) {
-    parts.push_back("not from " + NodeNames(reads.refusing));
+    parts.push_back("could not read from " + NodeNames(reads.refusing));
     if (!reads.refusals.empty()) {
       absl::StrAppend(&parts.back(), " (", absl::StrJoin(reads.refusals, "; "),
                       ")");

@@ -53,7 +53,7 @@ void TellShortPreload(const JudgedRun& run, Lines* lines) {
   lines->push_back({LineSign::kWarning, "preload",
                     absl::StrCat("only ", reports::CountText(written), " of ",
                                  reports::CountText(keys),
-                                 " keys were written before the start"),
+                                 " keys were written before the load"),
                     ""});
 }
 
@@ -73,7 +73,7 @@ std::string RegressionRemark(const JudgedRun& run) {
   }
   return absl::StrCat(id,
                       " appears, but only where it is allowed; to forbid it "
-                      "everywhere, say so in [expect]");
+                      "everywhere, configure [expect]");
 }
 
 void AddRemarks(const JudgedRun& run, Lines* lines) {

@@ -135,6 +135,27 @@ void ListViolated(const JudgedRun& run, RunRecord* record) {
   }
 }
 
+// REQUIRES: record->violated is complete.
+void ListAllowed(const JudgedRun& run, RunRecord* record) {
+  for (const RuleResult& one : run.verdict.rules) {
+    if (one.status != RuleStatus::kViolated ||
+        Info(one.rule).kind == RuleKind::kValidity) {
+      continue;
+    }
+    const bool is_expected =
+        absl::c_any_of(run.verdict.violations, [&](const Violation& violation) {
+          return violation.waived && violation.result.rule == one.rule;
+        });
+    if (!one.waiver && !is_expected && !run.verdict.passed()) continue;
+    std::string name = Info(one.rule).kind == RuleKind::kInvariant
+                           ? AssertionName(run.result.invariants[one.evidence])
+                           : std::string(Info(one.rule).id);
+    if (!absl::c_linear_search(record->violated, name)) {
+      AddOnce(std::move(name), &record->allowed);
+    }
+  }
+}
+
 void ListRules(const RunResult& result, const Verdict& verdict,
                RunRecord* record) {
   std::map<Rule, bool> tested;
@@ -168,6 +189,7 @@ void Conclude(const JudgedRun& run, RunRecord* record) {
   const Verdict& verdict = run.verdict;
   if (verdict.passed()) {
     record->summary = RegressionRemark(run);
+    if (verdict.expected_seen) record->expected = verdict.expected;
     return;
   }
   if (verdict.undecided()) {
@@ -269,6 +291,7 @@ RunRecord RunAndJudge(const OneRun& run) {
     record.coverage = {verdict.coverage->answers, verdict.coverage->judged};
   }
   Conclude(judged, &record);
+  ListAllowed(judged, &record);
   return record;
 }
 

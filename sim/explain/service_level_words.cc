@@ -55,7 +55,8 @@ reports::Interval LongestOutage(const reports::Service& service,
   return longest.length() > 0 ? longest : window;
 }
 
-constexpr char kUnexplained[] = "no fault, election or long queue explains it";
+constexpr char kUnexplained[] =
+    "no fault, election or long queue was found as the cause";
 
 // Like WhyUnserved, but for clients that may have been served as usual.
 std::string WhySlow(const Scenario& scenario, const RunResult& result,
@@ -148,7 +149,7 @@ std::string WhyFewAnswers(const Scenario& scenario, const RunResult& result,
       10 * worst.per_second >= 9 * worst.calls_per_second) {
     return absl::StrCat("the workload made only ",
                         reports::CountText(worst.calls_per_second),
-                        " calls a second");
+                        " calls per second");
   }
   const reports::ServedStream& stream =
       *absl::c_min_element(streams.all(), [&](const auto& a, const auto& b) {
@@ -166,12 +167,18 @@ std::string AvailabilityText(const JudgedRun& run, bool held) {
   const ServiceLevel& level = run.verdict.service_level;
   const Streams streams(run.result);
   const reports::ServedStream& stream = streams.all()[level.stream];
-  const std::string text = absl::StrCat(
-      Percent(level.window.available), " of ", streams.NameOf(stream),
-      " in the worst ", ShortDuration(spec.window),
-      JudgedText(spec.outside_faults, run.result, spec.window), "   (floor ",
-      Percent(static_cast<std::uint32_t>(*spec.min)), ")");
-  if (held) return text;
+  const std::string share = Percent(level.window.available);
+  const std::string minimum = Percent(static_cast<std::uint32_t>(*spec.min));
+  const std::string when =
+      absl::StrCat(" in the worst ", ShortDuration(spec.window),
+                   JudgedText(spec.outside_faults, run.result, spec.window));
+  if (held) {
+    return absl::StrCat(share, " of ", streams.NameOf(stream), when,
+                        "   (minimum ", minimum, ")");
+  }
+  const std::string text =
+      absl::StrCat("availability of ", streams.NameOf(stream), " was ", share,
+                   when, ", below the minimum of ", minimum);
   const Nanos from = level.window.from_ns;
   const Reason why =
       ExplainerOf(run.scenario)
@@ -185,11 +192,13 @@ std::string ThroughputText(const JudgedRun& run, bool held) {
   const ThroughputSpec& spec = run.scenario.expect.throughput;
   const ServiceLevel& level = run.verdict.service_level;
   const std::string text = absl::StrCat(
+      held ? "" : "throughput was ",
       reports::CountText(level.throughput.per_second), "/s in the worst ",
       ShortDuration(spec.window),
       JudgedText(spec.outside_faults, run.result, spec.window),
       level.until_first_client ? " until the first client finished" : "",
-      "   (floor ", reports::CountText(*spec.min), "/s)");
+      held ? "   (minimum " : ", below the minimum of ",
+      reports::CountText(*spec.min), held ? "/s)" : "/s");
   if (held) return text;
   const Streams streams(run.result);
   if (streams.all().empty()) return text;
@@ -200,7 +209,7 @@ std::string ThroughputText(const JudgedRun& run, bool held) {
 
 std::string LeftOutText(const ServiceLevel::LeftOut& left_out) {
   return absl::StrCat(Counted(left_out.calls, "call"),
-                      " that touched a fault and took up to ",
+                      " that overlapped a fault and took up to ",
                       ShortDuration(left_out.longest));
 }
 
@@ -211,14 +220,16 @@ std::string LatencyText(const JudgedRun& run) {
   const auto add = [&text](const char* name, Nanos measured,
                            const std::optional<Nanos>& limit) {
     if (!limit) return;
-    absl::StrAppend(&text, text.empty() ? "" : ", ", name, " ",
-                    ShortDuration(measured), " of ", ShortDuration(*limit));
+    const bool over = measured > *limit;
+    absl::StrAppend(&text, text.empty() ? "" : ", ", name,
+                    over ? " latency " : " ", ShortDuration(measured),
+                    over ? " exceeds the limit of " : " (limit ",
+                    ShortDuration(*limit), over ? "" : ")");
   };
   add("p50", level.p50, spec.p50);
   add("p99", level.p99, spec.p99);
   add("max", level.max, spec.max);
-  absl::StrAppend(&text, " allowed",
-                  JudgedText(spec.outside_faults, run.result));
+  text += JudgedText(spec.outside_faults, run.result);
   const Streams streams(run.result);
   if (level.missed)
     return text + WhyLatency(run.scenario, run.result, streams, *level.missed);
@@ -238,19 +249,23 @@ std::string LagText(const JudgedRun& run) {
   if (length == 0) return absl::StrCat("never more than ", limit, judged);
   return absl::StrCat(NodeName(behind.node), " was more than ", limit, " for ",
                       length == 1 ? "a moment" : ShortDuration(length),
-                      " from ", ShortDuration(behind.time.from_ns), " on",
+                      " starting at ", ShortDuration(behind.time.from_ns),
                       behind.breaks ? " with short breaks" : "", ", up to ",
                       reports::CountText(behind.greatest), judged, "   (limit ",
                       ShortDuration(spec.catch_up), ")");
 }
 
-std::string SpaceText(const JudgedRun& run) {
+std::string SpaceText(const JudgedRun& run, bool held) {
   const ServiceLevel& level = run.verdict.service_level;
-  return absl::StrCat(
-      Percent(level.free_share), " of the disk of ",
-      level.fullest == kNoNode ? "each node" : NodeName(level.fullest),
-      " stayed free   (floor ",
-      Percent(static_cast<std::uint32_t>(*run.scenario.expect.disk_free)), ")");
+  const std::string node =
+      level.fullest == kNoNode ? "each node" : NodeName(level.fullest);
+  const std::string share = Percent(level.free_share);
+  const std::string minimum =
+      Percent(static_cast<std::uint32_t>(*run.scenario.expect.disk_free));
+  return held ? absl::StrCat("at least ", share, " free disk space on ", node,
+                             "   (minimum ", minimum, ")")
+              : absl::StrCat("free disk space on ", node, " fell to ", share,
+                             ", below the minimum of ", minimum);
 }
 
 std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
@@ -271,19 +286,19 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
       return absl::StrCat("no window of ",
                           ShortDuration(of_share ? expect.availability.window
                                                  : expect.throughput.window),
-                          " with calls lies outside faults; choose a shorter "
+                          " with calls is free of faults; choose a shorter "
                           "window, or set outside_faults = false");
     case Unmeasured::kFaultsHideSlow:
       return absl::StrCat(
           "every call that takes more than ",
           ShortDuration(*std::max(
               {expect.latency.p50, expect.latency.p99, expect.latency.max})),
-          " touches a fault", kRemedy);
+          " overlaps a fault", kRemedy);
     case Unmeasured::kMostlyWaiting:
       return absl::StrCat("for most of the time, clients waited for ",
                           LeftOutText(level.left_out), kRemedy);
     case Unmeasured::kNoLongTime:
-      return outside_faults ? "no time outside faults is longer than catch_up"
+      return outside_faults ? "no fault-free period is longer than catch_up"
                             : "the load is not longer than catch_up";
     case Unmeasured::kNothingWritten:
       return "nothing was written";
@@ -292,7 +307,7 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
   }
   return absl::StrCat(NodeName(level.behind.node), " stayed behind for ",
                       ShortDuration(level.behind.time.length()),
-                      " outside faults, but faults divide this time");
+                      " outside faults, but faults interrupted this period");
 }
 
 }  // namespace
@@ -305,7 +320,7 @@ reports::VerdictLine ServiceLevelLine(const JudgedRun& run,
                          run.result.ledger.entries()[result.evidence].fault.id,
                          " ended before the first call, at ",
                          ShortDuration(run.verdict.service_level.first_call),
-                         "; let it begin later"),
+                         "; schedule it later"),
             "INCONCLUSIVE"};
   }
   std::string name(ShortName(result.rule));
@@ -318,10 +333,15 @@ reports::VerdictLine ServiceLevelLine(const JudgedRun& run,
       result.rule == Rule::kExpectAvailability ? AvailabilityText(run, held)
       : result.rule == Rule::kExpectThroughput ? ThroughputText(run, held)
       : result.rule == Rule::kExpectLag        ? LagText(run)
-      : result.rule == Rule::kExpectSpace      ? SpaceText(run)
+      : result.rule == Rule::kExpectSpace      ? SpaceText(run, held)
                                                : LatencyText(run);
-  return {held ? LineSign::kHolds : LineSign::kViolated, std::move(name),
-          std::move(text), held ? "" : "EXPECTATION"};
+  if (held) return {LineSign::kHolds, std::move(name), std::move(text), ""};
+  reports::VerdictLine line{LineSign::kViolated, name, std::move(text),
+                            "EXPECTATION"};
+  const bool upper_limit =
+      result.rule == Rule::kExpectLag || result.rule == Rule::kExpectLatency;
+  line.outcome = name + (upper_limit ? " too high" : " too low");
+  return line;
 }
 
 }  // namespace wringer::sim

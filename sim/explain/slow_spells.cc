@@ -134,7 +134,7 @@ void AddSlowParts(const RunResult& result, const Streams& streams,
                        " calls failed or got no response"));
     } else if (bucket.p99_ns >= limit) {
       add(answered[i], bucket.p99_ns,
-          absl::StrCat("the slowest 1 % took ",
+          absl::StrCat("the slowest 1 % of calls took ",
                        reports::ShortDuration(bucket.p99_ns), " or more"));
     } else if (longest >= std::max(limit, kLongCall)) {
       add(slowest, longest,

@@ -18,7 +18,7 @@ namespace wringer::sim {
 struct SlowSpell {
   reports::Interval time;
   std::string what;  // "no writes completed for 1.2 s"
-  std::string why;   // "no node led"
+  std::string why;   // "there was no leader"
   // False: the cause is unknown, and `why` only describes the symptom.
   bool known = true;
 };

@@ -7,10 +7,13 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/counted.h"
 #include "engine/base/marks.h"
+#include "reports/report/check_labels.h"
 #include "reports/report/figures.h"
 #include "sim/explain/explainer.h"
 #include "sim/explain/liveness_words.h"
+#include "sim/explain/oracle_words.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/service_level_words.h"
 #include "sim/verdict/rules/guarantees.h"
@@ -37,8 +40,8 @@ std::string IdleFaultsText(const Ledger& ledger) {
   }
   if (ledger.entries().empty()) return "no fault was generated for this seed";
   if (planned == 0) return "the timeline has only heal faults";
-  return absl::StrCat("none of ", planned, " planned faults ",
-                      fired ? "had an effect" : "fired");
+  return absl::StrCat("0 of ", Counted(planned, "planned fault"),
+                      fired ? " had an effect" : " fired");
 }
 
 VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
@@ -56,7 +59,7 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
     case Rule::kFaultsAct:
       return Undecided("faults", IdleFaultsText(run.result.ledger));
     case Rule::kReadsEverything:
-      return Undecided("final reads", "they could not be completed");
+      return Undecided("final reads", "could not be completed");
     case Rule::kFaultsAreSeen:
       return ServiceLevelLine(run, result);
     case Rule::kBugsAreReached:
@@ -70,7 +73,7 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
                                                one.held > 0;
                                       })
                            ? "no assertion was checked after the first fault"
-                           : "none of them had anything to check");
+                           : "no check had any data to verify");
   }
 }
 
@@ -85,16 +88,21 @@ std::string FailureText(const Invariant::Failure& failure) {
 VerdictLine InvariantLine(const Invariant& one) {
   const bool end = one.rule == Rule::kInTheEnd;
   if (one.failure) {
-    return {LineSign::kViolated, one.name, FailureText(*one.failure),
-            end ? "LIVENESS" : "SAFETY"};
+    VerdictLine line{LineSign::kViolated, one.name, FailureText(*one.failure),
+                     end ? "LIVENESS" : "SAFETY"};
+    line.outcome = !one.failure->title.empty() ? one.failure->title
+                   : one.rule == Rule::kNoException
+                       ? "uncaught exception"
+                       : "assertion failed: " + one.name;
+    return line;
   }
   if (one.held == 0) {
-    return {LineSign::kNeutral, one.name, "not in this run", ""};
+    return {LineSign::kNeutral, one.name, "not reached in this run", ""};
   }
   const std::string times =
       one.held == 1 ? "once" : reports::CountText(one.held) + " times";
   return {LineSign::kHolds, one.name,
-          end ? "true in the end"
+          end ? "true at the end"
               : (one.rule == Rule::kAlways ? "checked " : "happened ") + times,
           ""};
 }
@@ -108,16 +116,20 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
       if (IsOfCheck(result)) return std::nullopt;
       return VerdictLine{
           violated && !result.waiver ? LineSign::kViolated : LineSign::kNeutral,
-          "conflicts", ExplainerOf(run.scenario).Describe(run, result),
-          violated && !result.waiver ? "SAFETY" : ""};
+          "conflicts",
+          ExplainerOf(run.scenario).Describe(run, result),
+          violated && !result.waiver ? "SAFETY" : "",
+          /*of_oracle=*/false,
+          violated && !result.waiver ? "conflicts mishandled" : ""};
     case RuleKind::kOracle: {
       if (!violated) return std::nullopt;
-      const Finding& finding = run.result.findings[result.evidence];
-      return VerdictLine{
-          LineSign::kViolated, absl::StrCat("oracle: ", finding.rule),
-          absl::StrCat(NodeName(finding.node), ": ", finding.text, " at ",
-                       ShortDuration(finding.at)),
-          "SAFETY", /*of_oracle=*/true};
+      const std::string id(Info(result.rule).id);
+      return VerdictLine{LineSign::kViolated,
+                         id,
+                         DatedFindingText(run.result.findings[result.evidence]),
+                         "SAFETY",
+                         /*of_oracle=*/true,
+                         /*outcome=*/id};
     }
     case RuleKind::kInvariant:
       return InvariantLine(run.result.invariants[result.evidence]);
@@ -131,10 +143,13 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
       }
       if (!violated) return std::nullopt;
       return VerdictLine{
-          LineSign::kViolated, "coverage probe",
+          LineSign::kViolated,
+          "coverage probe",
           absl::StrCat(Info(run.scenario.expect.marks[result.evidence]).name,
                        " was not reached"),
-          "EXPECTATION"};
+          "EXPECTATION",
+          /*of_oracle=*/false,
+          "coverage probe missed"};
     case RuleKind::kValidity:
       break;
   }
@@ -156,7 +171,7 @@ void AddTurnedOff(const Verdict& verdict, std::vector<VerdictLine>* lines) {
   }
 }
 
-// What went wrong, whereas the name of a check says what must hold.
+// What went wrong; more specific than the label of the check, if possible.
 std::string FailurePhrase(const reports::CheckResult& check, Slice kind) {
   // By the id of the check, or by the kind of the finding.
   constexpr std::pair<Slice, Slice> kPhrases[] = {
@@ -167,19 +182,33 @@ std::string FailurePhrase(const reports::CheckResult& check, Slice kind) {
       {"split-brain", "two leaders served clients"},
       {"phantom", "read of a value that was never written"},
       {"duplicate-apply", "request applied twice"},
-      {"linearizable", "not linearizable"},
       {"phantoms", "read of a value that was never written"},
-      {"at-most-once", "request applied twice"},
       {"late-convergence", "replicas converged too late"},
       {"convergence", "replicas differ"},
-      {"scans", "inconsistent scan"},
-      {"sums", "the sum of all accounts changed"},
-      {"fencing", "a lock had two users"},
-      {"expiry", "a value did not expire on time"}};
+      {"early-expiry", "value expired too early"},
+      {"late-expiry", "value read after its expiry time"},
+      {"revived-value", "expired value reappeared"},
+      {"no-expiry", "expired value was never deleted"},
+      {"no-purge", "tombstone was never purged"}};
   for (const auto& [name, phrase] : kPhrases) {
     if (name == kind || name == check.id) return std::string(phrase);
   }
-  return absl::StrCat(check.name, " violated");
+  return reports::CheckLabelsOf(check).violated;
+}
+
+// Empty unless the finding is a phantom whose value some client did send.
+std::string PhantomPhrase(const reports::History& history,
+                          const reports::Finding& finding) {
+  if (finding.kind != "phantom" || finding.victim_op == reports::kNoOp)
+    return "";
+  const reports::Operation& write = history.op(finding.victim_op);
+  if (write.key != finding.key) return "read of another key's value";
+  if (write.outcome == reports::Outcome::kFail || write.WasRefused()) {
+    return "read of a value whose write had failed";
+  }
+  const bool early = finding.proof_op != reports::kNoOp &&
+                     history.op(finding.proof_op).return_seq < write.call_seq;
+  return early ? "read of a value before it was written" : "";
 }
 
 std::string CheckSummary(const JudgedRun& run, const Violation& violation) {
@@ -188,15 +217,16 @@ std::string CheckSummary(const JudgedRun& run, const Violation& violation) {
   const std::uint64_t most = run.scenario.expect.lost_acks.value_or(0);
   if (violation.result.rule == Rule::kLostAcks && most > 0 &&
       check.violations > most) {
-    return absl::StrCat(check.violations, " acknowledged writes lost, ", most,
-                        " tolerated");
+    return absl::StrCat(Counted(check.violations, "acknowledged write"),
+                        " lost, ", most, " tolerated");
   }
   if (!violation.finding) return check.summary;
   const reports::Finding& finding = check.findings[*violation.finding];
-  std::string phrase = FailurePhrase(check, finding.kind);
+  std::string phrase = PhantomPhrase(run.result.history, finding);
+  if (phrase.empty()) phrase = FailurePhrase(check, finding.kind);
   if (const auto* lost = LossBehind(run.verdict, violation)) {
     phrase = absl::StrCat(Counted(lost->violations, "acknowledged write"),
-                          " lost, and ", phrase);
+                          " lost; ", phrase);
   }
   if (finding.key_text.empty()) {
     // The summary of a check describes its first finding.
@@ -235,26 +265,22 @@ std::string SummaryOf(const JudgedRun& run, const Violation& violation) {
   const RuleResult& result = violation.result;
   if (IsOfCheck(result)) return CheckSummary(run, violation);
   switch (Info(result.rule).kind) {
-    case RuleKind::kOracle: {
-      const Finding& finding = run.result.findings[result.evidence];
-      return absl::StrCat(finding.text, " (", NodeName(finding.node), " at ",
-                          ShortDuration(finding.at), ")");
-    }
+    case RuleKind::kOracle:
+      return DatedFindingText(run.result.findings[result.evidence]);
     case RuleKind::kDefect:
       return result.evidence < run.result.defects.size()
                  ? run.result.defects[result.evidence]
-                 : "a read was answered below the level it asked for";
+                 : "a read was served below the requested consistency level";
     case RuleKind::kLiveness:
       return LivenessSummary(run, result);
-    case RuleKind::kInvariant:
-    case RuleKind::kExpectation: {
+    case RuleKind::kInvariant: {
       const VerdictLine line = *LineOf(run, result);
-      return absl::StrCat(
-          result.rule == Rule::kAlways || result.rule == Rule::kInTheEnd
-              ? "assertion failed: "
-              : "",
-          line.name, result.rule == Rule::kExpectMarks ? " " : ": ", line.text);
+      return absl::StrCat(line.label(), ": ", line.text);
     }
+    case RuleKind::kExpectation:
+      return absl::StrCat(
+          result.rule == Rule::kExpectMarks ? "coverage probe " : "",
+          LineOf(run, result)->text);
     default:
       return LineOf(run, result)->text;
   }
@@ -274,7 +300,7 @@ VerdictLine UndecidedLine(const JudgedRun& run) {
     }
   }
   if (check == nullptr) return {};
-  return Undecided(check->name,
+  return Undecided(reports::CheckLabelsOf(*check).property,
                    check->notes.empty() ? check->summary : check->notes[0]);
 }
 
@@ -285,7 +311,7 @@ std::string WhyUndecided(const JudgedRun& run) {
 
 std::string WhyNotJudged(const Verdict& verdict) {
   if (!verdict.waived_from) {
-    return "the design guarantees nothing about the others";
+    return "the design gives no guarantee for the others";
   }
   return (verdict.always_allowed & (kLin | kDur)) != 0
              ? "the others are waived because of faults, or by the design"
@@ -296,8 +322,8 @@ std::vector<std::string> WaivedViolations(const JudgedRun& run) {
   std::vector<std::string> out;
   for (const reports::CheckResult& check : run.verdict.checks) {
     if (check.status != reports::CheckStatus::kViolated) continue;
-    out.push_back(
-        absl::StrCat("\"", check.name, "\" is violated: ", check.summary));
+    out.push_back(absl::StrCat(reports::CheckLabelsOf(check).violated, ": ",
+                               check.summary));
   }
   if (run.result.stuck_waived) {
     out.push_back(

@@ -23,11 +23,11 @@ std::string SummaryOf(const JudgedRun& run, const Violation& violation);
 const reports::CheckResult* LossBehind(const Verdict& verdict,
                                        const Violation& violation);
 
-// Why a run neither passed nor failed: the rule's label, such as "becomes
-// idle", and a text such as "still busy after 202 s: ...". REQUIRES:
+// Why a run neither passed nor failed: the rule's label, such as
+// "quiescence", and a text such as "still busy after 202 s: ...". REQUIRES:
 // verdict.undecided().
 reports::VerdictLine UndecidedLine(const JudgedRun& run);
-// "settles: still busy after 202 s: ...".
+// "quiescence: still busy after 202 s: ...".
 std::string WhyUndecided(const JudgedRun& run);
 
 // Why some answers are unchecked: "the others are waived because of faults".

@@ -45,7 +45,8 @@ void Assertions::Check(const Assertion& assertion, NodeId node) {
       invariant.failure) {
     return;
   }
-  invariant.failure = {world_.now(), node, std::string(assertion.detail)};
+  invariant.failure = {world_.now(), node, std::string(assertion.detail),
+                       std::string(assertion.title)};
   if (node == kNoNode) return;
   env::Trace* const trace = trace_.ForNode(node);
   if (!trace->on(env::Component::kNode)) return;

@@ -19,6 +19,7 @@ struct Assertion {
   bool holds = false;
   Slice name{};
   Slice detail{};
+  Slice title{};  // see Invariant::Failure
 };
 
 // Finds "WRINGER always false NAME: DETAIL" anywhere in the line. "sometimes"

@@ -118,7 +118,8 @@ bool Harms(const LedgerEntry& entry, const Halt& halt,
 bool IsSameHalt(const Halt& a, const Halt& b) {
   constexpr Nanos kSameTime = 250 * kMillisecond;
   const auto death = [](Slice why) {
-    return why.substr(0, std::min(why.find(" after: "), why.find('\n')));
+    return why.substr(0,
+                      std::min(why.find(" after printing: "), why.find('\n')));
   };
   return a.node == b.node && death(a.why) == death(b.why) &&
          (std::abs(a.at - b.at) < kSameTime ||

@@ -25,6 +25,9 @@ struct Invariant {
     Nanos at = 0;   // counts from the start of the load
     NodeId node{};  // kNoNode: the system as a whole
     std::string detail{};
+    // Set for built-in checks, which the user did not write: the failure, as in
+    // "message storm". Reports show it instead of `name`.
+    std::string title{};
   };
   std::optional<Failure> failure{};  // the first one
   Nanos last_checked = 0;            // counts from the start of the load

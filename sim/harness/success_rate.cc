@@ -269,15 +269,15 @@ std::string HowWorseThanControl(const NodeSample& sample,
   if (FailsMoreOften(sample.calls, control.calls) &&
       !MayDependOnRoles(sample.calls, control.calls)) {
     return absl::StrCat("fails ", failures(sample.calls), " ", requests,
-                        ", against ", failures(control.calls), kControl);
+                        ", versus ", failures(control.calls), kControl);
   }
   if (control.calls.ok == 0 ||
       sample.latency <= std::max(kFailingLatencyFactor * control.latency,
                                  control.latency + kFailingExtraLatency)) {
     return "";
   }
-  return absl::StrCat("needs ", sample.latency / kMillisecond, " ms for ",
-                      requests, ", against ",
+  return absl::StrCat("takes ", sample.latency / kMillisecond, " ms for ",
+                      requests, ", versus ",
                       (control.latency + kMillisecond - 1) / kMillisecond,
                       " ms", kControl);
 }
@@ -296,9 +296,9 @@ std::string HowFewerServe(const std::vector<NodeSample>& samples,
       usual < 2) {
     return "";
   }
-  return absl::StrCat(
-      "fails ", request == Request::kGet ? "reads" : "writes", ", which ",
-      usual, " nodes serve in a run without faults, but now only ", ours);
+  return absl::StrCat("fails ", request == Request::kGet ? "reads" : "writes",
+                      "; nodes that serve them: ", ours, ", versus ", usual,
+                      " in a run without faults");
 }
 
 }  // namespace wringer::sim

@@ -5,7 +5,8 @@ namespace wringer::sim::guest {
 
 absl::Status CheckMachine() {
   return absl::UnimplementedError(
-      "programs can be nodes only on x86-64 Linux. Use such a machine, or a "
+      "running programs as nodes requires x86-64 Linux. Use such a machine, or "
+      "a "
       "virtual machine that emulates one");
 }
 

@@ -6,6 +6,15 @@ target_link_libraries(playground_program PRIVATE wringer_options sim_report
 if(NOT WASI)
   return()
 endif()
+# The preset compiles with -Oz, which inlines almost nothing. These libraries
+# handle every event, so they may use what the download limit leaves.
+foreach(library sim_core sim_net sim_machine sim_disk sim_oracle sim_cluster
+                engine_base engine_fiber engine_wire engine_wal engine_log_store
+                engine_replica engine_node engine_client engine_session
+                engine_storage_memory engine_replication_primary_backup
+                engine_replication_raft)
+  target_compile_options(${library} PRIVATE -Os)
+endforeach()
 target_link_options(
   playground_program
   PRIVATE

@@ -42,7 +42,7 @@ WR_ENUM_NAMES(FileSystemProfile, kRaw, "file system",
               {"btrfs", "a sync saves one file and its names; checksums"},
               {"prefix", "every change is durable before every later one"},
               {"raw", "names and sizes are durable at once, bytes are not"})
-WR_ENUM_NAMES(AfterFsyncError, kReverts, "rule after a failed sync",
+WR_ENUM_NAMES(AfterFsyncError, kReverts, "sync failure behavior",
               {"clean-but-lost", "pages count as clean, the bytes are gone"},
               {"stays-dirty", "the next sync writes the pages again"},
               {"sticky", "every later sync fails as well"},
@@ -81,7 +81,7 @@ WR_ENUM_NAMES(FaultEvent, kShardGranted, "event",
               {"node-down", "a node went down"},
               {"shard-frozen", "a node stopped serving a range that moves"},
               {"shard-granted", "a node began to own a range that moved"})
-WR_ENUM_NAMES(FileClass, kMeta, "class of files", {"any", "every file"},
+WR_ENUM_NAMES(FileClass, kMeta, "file class", {"any", "every file"},
               {"wal", "segments of the WAL or replicated log"},
               {"storage", "files of the storage engine"},
               {"meta", "the meta cell"})
@@ -131,7 +131,7 @@ const FlagNames<IoCalls>& FlagsOf<IoCalls>() {
       {"read", &IoCalls::read},       {"write", &IoCalls::write},
       {"sync", &IoCalls::sync},       {"names", &IoCalls::names},
       {"journal", &IoCalls::journal}, {"write-back", &IoCalls::write_back}};
-  static constexpr FlagNames<IoCalls> kAll{"file call", kNames};
+  static constexpr FlagNames<IoCalls> kAll{"I/O operation", kNames};
   return kAll;
 }
 
@@ -285,8 +285,8 @@ std::string NodeNames(const std::vector<NodeId>& nodes) {
 const char* TextOf(FaultClass fault_class) {
   // In the order of FaultClass.
   static constexpr const char* kAfter[] = {
-      "no fault at all",     "a crash",       "a power loss",
-      "a network partition", "a wrong clock", "the loss of a disk",
+      "no fault at all",     "a crash",    "a power loss",
+      "a network partition", "clock skew", "a disk failure",
       "an operator command",
   };
   static_assert(std::size(kAfter) == std::size_t(FaultClass::kConfig) + 1);

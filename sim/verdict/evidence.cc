@@ -45,9 +45,8 @@ std::string WhyNoReads(const RunResult& result, const std::string& id) {
                (of_age ? !scan.count : of_own && !scan.rows.empty());
       });
   if (gets || scans) return "";
-  return CountLoad(result).reads.ok == 0
-             ? "nothing was read during the load"
-             : "no read was answered during the load";
+  return CountLoad(result).reads.ok == 0 ? "nothing was read during the load"
+                                         : "no read succeeded during the load";
 }
 
 bool IsStated(const ExpectSpec& expect, const std::string& id) {
@@ -194,8 +193,8 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
       replicas,
       [](const reports::FinalReplica& replica) { return replica.reachable; });
   std::string names = NodeNames(result.refusing);
-  absl::StrAppend(&names, result.refusing.size() == 1 ? " does not" : " do not",
-                  " serve any more");
+  absl::StrAppend(&names, result.refusing.size() == 1 ? " is" : " are",
+                  " out of service");
   for (CheckResult& check : *checks) {
     if (check.id != "convergence" || !check.holds()) continue;
     check.summary = absl::StrCat(agree, " of ",
@@ -207,7 +206,7 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
     finding.faults = DamageOf(result, result.refusing.front());
     finding.explanation = {
         absl::StrCat("At the end ", names, ": a fault corrupted the disk."),
-        absl::StrCat("Rule broken: all replicas agree within ",
+        absl::StrCat("Violated property: all replicas converge within ",
                      reports::DurationText(*expect.converges), ".")};
     check.Add(std::move(finding));
     check.guaranteed = true;
@@ -231,7 +230,7 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
       check.summary = std::move(why);
     }
     if (check.id == "lost-acks" && DataIsUnknown(result)) {
-      SetUntested("the cluster did not recover, so its data is not known",
+      SetUntested("the cluster did not recover, so its data is unknown",
                   &check);
     }
     // Replicas may hold equal data for a moment while their logs differ.

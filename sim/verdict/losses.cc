@@ -125,15 +125,16 @@ reports::Finding LostFinding(const History& history, const Transaction& txn,
                    reports::VersionText(txn.op_id), " to ", finding.key_text,
                    ", and was acknowledged at ",
                    reports::MomentText(txn.return_ns), "."),
-      "Later the key had an older version again.",
-      "Rule broken: an acknowledged write stays until it is overwritten."};
+      "The key later reverted to an older version.",
+      "Violated property: an acknowledged write persists until it is "
+      "overwritten."};
   return finding;
 }
 
 }  // namespace
 
 std::string FaultText(const LedgerEntry& entry) {
-  return absl::StrCat(NameOf(entry.fault.kind), " of ", entry.target, " at ",
+  return absl::StrCat(NameOf(entry.fault.kind), " on ", entry.target, " at ",
                       reports::MomentText(entry.fired_at));
 }
 
@@ -181,7 +182,8 @@ void AddLostTransactions(const Scenario& scenario, const RunResult& result,
                                    " acknowledged writes and transactions");
     } else if (unknown && (WaivedGuarantees(scenario, result) & kDur) != 0) {
       check.status = CheckStatus::kNotApplicable;
-      check.summary = "the final data does not show which transactions it has";
+      check.summary =
+          "the final state does not show which transactions it contains";
     } else if (!result.txn_versions.empty() || check.holds()) {
       check.status = CheckStatus::kHolds;
       if (!unknown) check.verified += acknowledged;

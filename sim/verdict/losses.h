@@ -14,9 +14,9 @@ namespace wringer::sim {
 // True if the fault can destroy stored data. A power loss, an OS crash or an
 // ignored sync counts only if it really lost data.
 bool TakesData(const LedgerEntry& entry);
-// "wipe of n1 n2 at 1.000 s".
+// "wipe on n1 n2 at 1.000 s".
 std::string FaultText(const LedgerEntry& entry);
-// Lists all faults that destroyed data: "wipe of n1 n2 at 1.000 s".
+// Lists all faults that destroyed data: "wipe on n1 n2 at 1.000 s".
 std::string DamageText(const RunResult& result);
 
 // Completes the check "lost-acks", which sees only the answers to single

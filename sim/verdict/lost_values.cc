@@ -29,8 +29,8 @@ struct FateWords {
 // Indexed by Fate.
 constexpr FateWords kFateWords[] = {
     {"a crash dropped unsynced writes to FILE",
-     "VALUE was at byte OFFSET of FILE. The crash dropped it, or an earlier "
-     "value, because it was not synced"},
+     "VALUE was at byte OFFSET of FILE. The crash discarded unsynced data at "
+     "or before that offset"},
     {"a crash undid the creation or rename of FILE",
      "VALUE was at byte OFFSET of FILE. The crash undid the creation or rename "
      "of that file, whose directory was not synced"},
@@ -39,11 +39,11 @@ constexpr FateWords kFateWords[] = {
     {"the server wrote later values to its files, but not that of the KIND",
      "VALUE had not been written to any file, although later values had"},
     {"the value was removed from FILE, but later values were kept",
-     "VALUE had been written to FILE, but no permanent file had it any more, "
-     "although they had later values"},
+     "VALUE had been written to FILE, but was no longer in any persistent "
+     "file, although later values were"},
     {"the value was removed from FILE, and so were all later values",
-     "VALUE had been written to FILE, but no permanent file had it any more, "
-     "nor any later value"},
+     "VALUE had been written to FILE, but was no longer in any persistent "
+     "file, nor was any later value"},
     {"the value was still in FILE after the crash",
      "VALUE was at byte OFFSET of FILE, and was still there afterwards"},
     {"the value was still in FILE after the crash, as its first value",
@@ -53,8 +53,8 @@ constexpr FateWords kFateWords[] = {
      "VALUE was the last value in FILE, at byte OFFSET, and was still "
      "there afterwards"},
     {"the value was removed from FILE between two crashes",
-     "VALUE was at byte OFFSET of FILE at an earlier crash, but no permanent "
-     "file had it any more"}};
+     "VALUE was at byte OFFSET of FILE at an earlier crash, but was no longer "
+     "in any persistent file"}};
 static_assert(std::size(kFateWords) == std::size_t(Fate::kRemovedLater) + 1);
 
 // Without the numbers in `file`.
@@ -398,7 +398,7 @@ std::string LostValue::Text() const {
                            {"OFFSET", absl::StrCat(offset)},
                            {"FILE", file}});
   if (!other_files.empty()) {
-    absl::StrAppend(&text, ". It also dropped the value from ",
+    absl::StrAppend(&text, ". The crash also dropped the value from ",
                     absl::StrJoin(other_files, " and "));
   }
   if (!everywhere) text += ". Another server kept running, or kept its copy";

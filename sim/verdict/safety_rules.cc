@@ -230,9 +230,22 @@ class SafetyRules {
                  std::back_inserter(checks));
     CountLostWrites(scenario_, result_, &checks);
     JudgeUnexplained();
+    NoteUnsettled();
     if (verdict_.stopped) return;
     JudgeRefusing(scenario_.expect, result_, &checks);
     MarkUntested(scenario_.expect, result_, &checks);
+  }
+
+  // Says why replicas may differ although the design guarantees convergence.
+  void NoteUnsettled() {
+    if (result_.history.final_state().at_rest ||
+        (verdict_.allowed & kConv) != 0)
+      return;
+    for (CheckResult& check : verdict_.checks) {
+      if (check.id == "convergence" && check.status == CheckStatus::kViolated) {
+        check.summary += "; they must agree only once the cluster is idle";
+      }
+    }
   }
 
   // Checks all answers that no fault waives against the guarantees that the

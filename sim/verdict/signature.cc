@@ -121,7 +121,7 @@ std::string CrashTemplate(Slice message) {
 std::string HaltMessage(const Halt& halt) {
   const Slice first_line = Slice(halt.why).substr(0, halt.why.find('\n'));
   const std::pair<Slice, Slice> parts =
-      absl::StrSplit(first_line, absl::MaxSplits(" after: ", 1));
+      absl::StrSplit(first_line, absl::MaxSplits(" after printing: ", 1));
   const auto& [death, last_words] = parts;
   // What follows a semicolon is advice, which depends on the design.
   const std::string how = LogTemplate(death.substr(0, death.find(';')));
@@ -220,10 +220,10 @@ std::string StruckFile(const Ledger& ledger, NodeId failed = kNoNode,
   if (last == nullptr || last->fault.kind == FaultKind::kIoError) return "";
   const Slice site = last->interrupted;
   if (last->fault.trigger.kind == FaultTrigger::Kind::kFunction) {
-    return absl::StrCat("struck at function ", site);
+    return absl::StrCat("fault at function ", site);
   }
   return LogTemplate(
-      absl::StrCat("struck at file", site.substr(site.find(' '))));
+      absl::StrCat("fault at file", site.substr(site.find(' '))));
 }
 
 // True if a disk fault may explain the fate: it was in force during the write,
@@ -293,7 +293,7 @@ std::string SpecificError(const LivenessFacts& facts) {
   return "";
 }
 
-// "raft, reads fail, a node leads".
+// "raft, only reads fail, no leader".
 std::string DesignOutage(const Scenario& scenario, const RunResult& result,
                          Rule rule) {
   std::vector<std::string> parts = {
@@ -303,7 +303,7 @@ std::string DesignOutage(const Scenario& scenario, const RunResult& result,
     const Slice first = stuck.substr(0, stuck.find_first_of(":;,"));
     // Without the count, and without the plural that depends on it.
     const bool counted = !first.empty() && first[0] >= '0' && first[0] <= '9';
-    parts.push_back(counted ? "requests wait" : LogTemplate(first));
+    parts.push_back(counted ? "requests are pending" : LogTemplate(first));
     return absl::StrJoin(parts, ", ");
   }
   const LivenessFacts& facts = result.liveness;
@@ -331,7 +331,7 @@ std::string DesignOutage(const Scenario& scenario, const RunResult& result,
     return leader.from_ns <= at && at <= leader.to_ns;
   };
   if (!leaders.empty() && absl::c_none_of(leaders, leads)) {
-    parts.push_back("no node leads");
+    parts.push_back("no leader");
   }
   parts.push_back(SpecificError(facts));
   std::erase(parts, "");

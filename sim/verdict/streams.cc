@@ -10,7 +10,17 @@
 
 namespace wringer::sim {
 
-Streams::Streams(const RunResult& result, Nanos end) : end_(end) {
+bool HasPlainRequests(const RunResult& result) {
+  const auto& calls = result.history.exchanges();
+  return !calls.empty() &&
+         absl::c_all_of(calls, [](const reports::Exchange& call) {
+           return call.type == reports::DataType::kEcho ||
+                  call.type == reports::DataType::kUniqueIds;
+         });
+}
+
+Streams::Streams(const RunResult& result, Nanos end)
+    : end_(end), plain_requests_(HasPlainRequests(result)) {
   const reports::LoadSpan load{.from = 0, .to = end};
   if (result.members.empty()) {  // there is only one group
     all_ = reports::MeasureService(result.history, load);
@@ -114,15 +124,16 @@ bool Streams::IsOf(const reports::Scan& scan,
 }
 
 std::string Streams::NameOf(const reports::ServedStream& stream) const {
+  if (plain_requests_) return "requests";
   if (stream.spanning) {
     return absl::StrCat(stream.reads ? "scans or read-only " : "",
                         "transactions that use group ", stream.group);
   }
   std::string name = stream.reads ? "reads" : "writes";
   if (stream.group != 0) {
-    absl::StrAppend(&name, " of group ", stream.group);
+    absl::StrAppend(&name, " in group ", stream.group);
   } else if (!groups_.empty()) {
-    name += " over several groups";
+    name += " across groups";
   }
   return name;
 }

@@ -20,6 +20,9 @@
 
 namespace wringer::sim {
 
+// True if the requests of the workload neither read nor write, as in "echo".
+bool HasPlainRequests(const RunResult& result);
+
 class Streams {
  public:
   // Measures the calls before `end`, by default the end of the load.
@@ -38,7 +41,7 @@ class Streams {
             const reports::ServedStream& stream) const;
   bool IsOf(const reports::Scan& scan,
             const reports::ServedStream& stream) const;
-  // "writes", "writes of group 2", "writes over several groups", "transactions
+  // "writes", "writes in group 2", "writes across groups", "transactions
   // that use group 2".
   std::string NameOf(const reports::ServedStream& stream) const;
   // All groups whose replicas serve the stream; 0 if the cluster has one group.
@@ -54,6 +57,7 @@ class Streams {
   std::size_t TableAt(Nanos ns) const;
 
   Nanos end_;
+  bool plain_requests_;
   std::vector<DatedShards> tables_;  // empty if there is one group
   std::vector<std::vector<std::uint32_t>> groups_;  // by table, then by key
   std::vector<reports::ServedStream> all_;

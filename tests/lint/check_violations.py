@@ -34,7 +34,7 @@ KIND_FOLDERS = ("reports/check", "reports/exchanges", "reports/transactions", "s
                 "sim/systems/kv/verdict", "sim/verdict")
 KIND = re.compile(r'\bkind\s*=\s*"([a-z-]+)"|return\s*\{\s*"([a-z-]+)",'
                   r'|\bDamage\s+\w+\{\s*"([a-z-]+)"')
-KIND_TABLE = re.compile(r'\{"[^"]+",\s*"[a-z-]+",\s*"([a-z-]+)",\s*"Rule')
+KIND_TABLE = re.compile(r'\{"[^"]+",\s*"[a-z-]+",\s*"([a-z-]+)",\s*"Violated')
 RULE = re.compile(r'\bAdd(?:\(|At\(\s*[\w.]+,)\s*[\w.]+,\s*"([a-z-]+)"')
 
 

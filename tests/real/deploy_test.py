@@ -158,9 +158,9 @@ class DeployTest(RealTest):
     def test_a_write_survives_the_death_of_the_leader(self):
         cluster = self.cluster
         plan = cluster.deploy("plan")[1]
-        self.assertIn("survives the failure of 1 node", plan)
+        self.assertIn("tolerates 1 node failure", plan)
         self.assertEqual(plan.count("would be created"), 3)
-        self.assertIn("leads after", cluster.deploy("up")[1])
+        self.assertIn("is the leader after", cluster.deploy("up")[1])
         self.assertIn("nothing to do", cluster.deploy("up")[1])
         leader = cluster.await_leader()
         others = sorted({"n1", "n2", "n3"} - {leader})
@@ -170,7 +170,7 @@ class DeployTest(RealTest):
             self.assertEqual(self.ask(name, "GET", "k"), "v")
         code, status = cluster.deploy("status", check=False)
         self.assertEqual(code, 1)
-        self.assertIn("survives no further failure", status)
+        self.assertIn("tolerates no further failures", status)
 
         # A node whose directory is lost gets its data from the others.
         shutil.rmtree(f"{cluster.folder}/{leader}")
@@ -221,12 +221,12 @@ class DeployTest(RealTest):
         for name, node in cluster.status().items():
             self.assertNotEqual(node["pid"], pids[name])
         # The file still says 100ms.
-        self.assertIn("runs with other options", cluster.deploy("plan")[1])
+        self.assertIn("is running with different options", cluster.deploy("plan")[1])
 
     def test_users_are_deployed_and_changed_settings_are_named(self):
         cluster = self.cluster
         users = ("--set", 'deployment.users="ann:read:hidden"')
-        self.assertIn("needs a password", cluster.deploy("plan", *users, check=False)[1])
+        self.assertIn("requires a password", cluster.deploy("plan", *users, check=False)[1])
         users += ("--set", 'deployment.password="hidden"',
                   "--set", "deployment.redirect=true")
         cluster.deploy("up", *users)
@@ -250,7 +250,7 @@ class DeployTest(RealTest):
         for verb in ("plan", "up", "restart", "add"):
             code, text = cluster.deploy(verb, *users, check=False)
             self.assertEqual(code, 2, text)
-            self.assertIn("no valid user", text)
+            self.assertIn("is invalid: use name:read", text)
             self.assertNotIn("hidden", text)
         cluster.deploy("status", *users)
         cluster.deploy("down", *users)
@@ -262,7 +262,7 @@ class DeployTest(RealTest):
         file = pathlib.Path(cluster.folder, "n1", "node.toml")
         text = file.read_text(encoding="utf-8")
         file.write_text(text.replace("n3=127.0.0.1", "n3=127.0.0.2"), encoding="utf-8")
-        self.assertNotIn("other options", cluster.deploy("up")[1])
+        self.assertNotIn("different options", cluster.deploy("up")[1])
 
     def binary_that(self, first):
         """Options for a wringerd that runs a shell command before it starts."""
@@ -274,7 +274,7 @@ class DeployTest(RealTest):
 
     def test_up_waits_for_a_node_that_starts_slowly(self):
         text = self.cluster.deploy("up", *self.binary_that("sleep 1.2"))[1]
-        self.assertIn("leads after", text)
+        self.assertIn("is the leader after", text)
 
     def test_an_export_does_not_retire_a_node_unasked(self):
         self.cluster.deploy("up")
@@ -292,7 +292,7 @@ class DeployTest(RealTest):
         code, text = self.cluster.deploy(
             "add", *self.binary_that("echo broken; exit 1"), check=False)
         self.assertNotEqual(code, 0)
-        self.assertIn("n4 has ended: broken", text)
+        self.assertIn("n4 exited: broken", text)
 
     def begin_and_kill(self, verb, *words):
         """kill -9 of the command as soon as it has started the new node."""
@@ -306,18 +306,18 @@ class DeployTest(RealTest):
         with Writers(cluster) as writers:
             self.begin_and_kill("add")
             self.assertIn("deploy add", cluster.deploy("up")[1])
-            self.assertIn("n1 n2 n3 n4 vote", cluster.deploy("add")[1])
+            self.assertIn("voters: n1 n2 n3 n4\n", cluster.deploy("add")[1])
             cluster.names.append("n4")
 
             cluster.kill("n3")
-            self.assertIn("survives the failure of 1 node",
+            self.assertIn("tolerates 1 node failure",
                           cluster.deploy("plan", "replace", "n3")[1])
             cluster.names.append("n5")
-            self.assertIn("n1 n2 n4 n5 vote",
+            self.assertIn("voters: n1 n2 n4 n5\n",
                           cluster.deploy("replace", "n3")[1])
 
             leader = cluster.await_leader()
-            self.assertIn("is removed", cluster.deploy("remove", leader)[1])
+            self.assertIn(f"{leader} removed", cluster.deploy("remove", leader)[1])
         left = sorted({"n1", "n2", "n4", "n5"} - {leader})
         self.assertEqual(list(cluster.status()), left)
         wait_for("a leader and two followers", lambda: sorted(
@@ -332,7 +332,7 @@ class DeployTest(RealTest):
         self.assertIn("n6 ", cluster.deploy("plan", "add")[1])
         code, text = cluster.deploy("remove", "n3", check=False)
         self.assertEqual(code, 2)
-        self.assertIn("there is no node n3", text)
+        self.assertIn("unknown node n3", text)
 
     def test_an_interrupted_replacement_is_no_outage(self):
         cluster = self.cluster
@@ -341,9 +341,9 @@ class DeployTest(RealTest):
         self.begin_and_kill("replace", "n2")
         self.assertEqual(self.ask("n1", "SET", "k", "v"), "OK")
         text = cluster.deploy("status", check=False)[1]
-        self.assertIn("2 of 3 nodes serve\n  ! group 2 survives no further failure", text)
+        self.assertIn("2 of 3 nodes serving\n  ! group 2 tolerates no further failures", text)
         self.assertRegex(text, "to continue: .* deploy replace .* n2")
-        self.assertIn("n1 n3 n4 vote", cluster.deploy("replace", "n2")[1])
+        self.assertIn("voters: n1 n3 n4\n", cluster.deploy("replace", "n2")[1])
 
     def test_a_node_that_hangs_is_named(self):
         cluster = self.cluster
@@ -353,11 +353,11 @@ class DeployTest(RealTest):
         for verb in ("status", "up"):
             code, text = cluster.deploy(verb, check=False)
             self.assertEqual(code, 1)
-            self.assertIn(f"n2 does not answer (pid {pid})", text)
+            self.assertIn(f"n2 is not responding (pid {pid})", text)
             self.assertIn(f"kill -9 {pid}", text)
         code, text = cluster.deploy("restart", "n1", check=False)
         self.assertEqual(code, 1)
-        self.assertIn("n2 does not run", text)
+        self.assertIn("n2 is down, so", text)
 
     def test_a_node_alone_answers_local_reads(self):
         self.cluster.deploy("up")
@@ -520,7 +520,7 @@ class DeployTest(RealTest):
             data.write(b"x")
         code, text = cluster.deploy("restore", saved, check=False)
         self.assertEqual(code, 2)
-        self.assertIn("is damaged", text)
+        self.assertIn("is corrupt", text)
 
     def test_what_up_would_refuse_is_not_promised(self):
         cluster = self.cluster
@@ -551,7 +551,7 @@ class DeployTest(RealTest):
         began = time.monotonic()
         code, text = cluster.deploy("restart", check=False)
         self.assertEqual(code, 1)
-        self.assertIn("n2 and n3 do not run", text)
+        self.assertIn("n2 and n3 are down, so", text)
         code, text = cluster.deploy("replace", "n3", check=False)
         self.assertEqual(code, 2)
         self.assertIn("no leader", text)
@@ -568,7 +568,7 @@ class DeployTest(RealTest):
         code, text = self.cluster.deploy(
             "up", "--set", 'replication.model="primary_backup"', check=False)
         self.assertEqual(code, 2)
-        self.assertIn("runs in the simulator only", text)
+        self.assertIn("is supported only in the simulator", text)
         self.assertIn("real nodes ignore cluster.placement", self.cluster.deploy(
             "plan", "--set=cluster.groups=2", "--set=deployment.split_at=m",
             "--set=cluster.placement=hash")[1])
@@ -635,9 +635,9 @@ class LeaderlessTest(RealTest):
 
     def test_acknowledged_writes_survive_kills_and_a_lost_folder(self):
         cluster = self.cluster
-        self.assertIn("quorum, lsm, wal.sync group   survives the failure of 1",
+        self.assertIn("quorum, lsm, wal.sync group   tolerates 1 node",
                       cluster.deploy("plan")[1])
-        self.assertIn("they serve after", cluster.deploy("up")[1])
+        self.assertIn("  serving after", cluster.deploy("up")[1])
         with NewKeys(cluster) as writers:
             writers.grow(100)
             cluster.kill("n2")
@@ -666,7 +666,7 @@ class LeaderlessTest(RealTest):
         self.assertEqual(code, 2)
         self.assertIn("cannot add, replace or remove", text)
         connection = Client(cluster.port_of("n1"))
-        self.assertIn("'incr' is not offered", connection.ask("INCR", "n"))
+        self.assertIn("'incr' is not supported", connection.ask("INCR", "n"))
         connection.close()
         cluster.deploy("down")
         code, text = cluster.deploy(
@@ -766,9 +766,9 @@ class GroupsTest(RealTest):
         shutil.rmtree(f"{cluster.folder}/n2")
         cluster.deploy("up")
         self.expect("1", "n2")
-        self.assertIn("n1 n2 n3 n4 vote", cluster.deploy("add")[1])
+        self.assertIn("voters: n1 n2 n3 n4\n", cluster.deploy("add")[1])
         cluster.names.append("n4")
-        self.assertIn("is removed", cluster.deploy("remove", "n1")[1])
+        self.assertIn("n1 removed", cluster.deploy("remove", "n1")[1])
         self.assertEqual(self.ask("n4", "MSET", "a", "2", "n", "2", "z", "2"),
                          "OK")
         self.assertEqual(cluster.deploy("restart")[1].count("restarted"), 3)

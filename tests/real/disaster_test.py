@@ -33,7 +33,7 @@ class ClusterTest(RealTest):
             self.assertEqual(self.ask("n1", "SET", f"k{i}", "new"), "OK")
         code, text = cluster.deploy("backup", tuesday, monday, check=False)
         self.assertEqual(code, 2)
-        self.assertIn("write a whole backup", text)
+        self.assertIn("create a full backup", text)
 
     def test_a_leader_with_its_own_folder_does_not_continue_it_either(self):
         cluster = self.cluster
@@ -61,11 +61,11 @@ class ClusterTest(RealTest):
         self.assertEqual(self.ask("n1", "SET", "b", "new"), "OK")
         cluster.deploy("down")
         shutil.rmtree(f"{cluster.folder}/n1")
-        self.assertIn("that is enough", cluster.deploy("rescue", check=False)[1])
+        self.assertIn("no rescue needed", cluster.deploy("rescue", check=False)[1])
         self.assertNotEqual(cluster.deploy("up", check=False)[0], 0)
         text = cluster.deploy("rescue")[1]
         self.assertIn("1 key imported", text)
-        self.assertRegex(text, r"the data of n2 are from 20.* UTC or earlier")
+        self.assertRegex(text, r"the data of n2 is from 20.* UTC or earlier")
         self.assertIn("A backup may have newer data", text)
         self.assertEqual(self.ask("n1", "GET", "a"), "old")
 
@@ -88,14 +88,14 @@ class ClusterTest(RealTest):
             code, text = cluster.deploy(verb, check=False)
             self.assertNotEqual(code, 0)
             self.assertIn(backup, text)
-            self.assertIn(f"incomplete, and the former data are in {cluster.folder}.lost-1", text)
+            self.assertIn(f"incomplete, and the previous data is in {cluster.folder}.lost-1", text)
         inside = shutil.copytree(backup, cluster.folder + "/saved")
         self.assertIn("inside", cluster.deploy("restore", inside, check=False)[1])
         # The advice has the --set flags, without which it means another cluster.
         advice = text.split("since then: ")[1].split(". To keep")[0]
         done = subprocess.run(advice, shell=True, check=True, text=True,
                               capture_output=True, timeout=200)
-        self.assertIn(f"former data are now in {cluster.folder}.lost-1", done.stdout)
+        self.assertIn(f"previous data was moved to {cluster.folder}.lost-1", done.stdout)
         self.assertEqual(self.ask("n1", "GET", "k"), "v")
         cluster.deploy("up")
 
@@ -122,7 +122,7 @@ class ClusterTest(RealTest):
         # As if the command had been killed just before it admitted clients.
         pathlib.Path(cluster.folder, "n2/importing").touch()
         wait_for("the refusal", lambda: last_key().startswith("LOADING"))
-        self.assertIn("n2 refuses clients", cluster.deploy("status", check=False)[1])
+        self.assertIn("n2 rejects clients", cluster.deploy("status", check=False)[1])
         cluster.deploy("up")
         self.assertEqual(self.ask("n2", "GET", "k29999"), "v")
 
@@ -229,7 +229,7 @@ class FolderTest(RealTest):
         self.assertIn("repeat", cluster.deploy("remove", "n3", check=False)[1])
         cluster.kill("n2")
         shutil.rmtree(f"{cluster.folder}/n2")
-        self.assertIn("no majority", self.refusal("remove", "n3"))
+        self.assertIn("not a majority", self.refusal("remove", "n3"))
         cluster.deploy("up")
         cluster.deploy("remove", "n3")
         self.assertEqual(self.ask("n2", "GET", "old"), "v")
@@ -420,7 +420,7 @@ class SingleNodeTest(RealTest):
         done = self.export()
         self.assertEqual(done.returncode, 5)
         self.assertIn("keys = 9\n", done.stdout)
-        self.assertIn("is damaged or lost", done.stderr)
+        self.assertIn("is corrupt or missing", done.stderr)
 
     def test_an_export_without_the_log_is_no_success(self):
         shutil.rmtree(self.folder / "g2/log")

@@ -199,7 +199,7 @@ class GroupsTest(unittest.TestCase):
 
     def test_groups_work_without_syncs(self):
         """Raft then offers only the write level `os`."""
-        self.restart_with('sync = "group"', 'sync = "none"')
+        self.restart_with('(?m)^sync = "group"', 'sync = "none"')
         clients = [self.connect() for _ in range(16)]
         for i, client in enumerate(clients):
             client.socket.sendall(200 * f"MSET a{i} 1 z{i} 1\r\n".encode())

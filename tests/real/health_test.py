@@ -58,18 +58,18 @@ class RaftTest(HealthTest):
         with unittest.mock.patch.dict(os.environ, LD_PRELOAD=hang + ".so", HANG=hang,
                                       ASAN_OPTIONS="verify_asan_link_order=0"):
             cluster.deploy("up")
-        self.await_status("group 2 survives 1 more failure", 0)
+        self.await_status("group 2 tolerates 1 more failure", 0)
         leader = cluster.await_leader()
         sick, other = (name for name in cluster.names if name != leader)
         switch = pathlib.Path(f"{hang}.{cluster.status()[sick]['pid']}")
         switch.touch()
-        self.await_health(sick, 503, "has a disk that hangs\n")
+        self.await_health(sick, 503, "has a stalled disk\n")
         self.await_tolerance(cluster.names, 0)
-        self.await_health(other, 200, f"survives 0 more failures; {sick} has a disk")
-        self.await_status(f"{sick} +disk hangs.*survives no further failure", 1)
+        self.await_health(other, 200, f"tolerates 0 more failures; {sick} has a stalled disk")
+        self.await_status(f"{sick} +disk hangs.*tolerates no further failure", 1)
         switch.unlink()
         self.await_tolerance(cluster.names, 1)
-        self.await_health(sick, 200, "ok\ngroup 2 survives 1 more failure\n")
+        self.await_health(sick, 200, "ok\ngroup 2 tolerates 1 more failure\n")
 
     def test_a_follower_with_a_nearly_full_disk_is_not_healthy(self):
         cluster = self.cluster
@@ -90,7 +90,7 @@ class RaftTest(HealthTest):
         frozen, other = (name for name in cluster.names if name != leader)
         pid = cluster.status()[frozen]["pid"]
         os.kill(pid, signal.SIGSTOP)
-        self.await_health(other, 200, f"0 more failures; {frozen} does not answer")
+        self.await_health(other, 200, f"0 more failures; {frozen} is not responding")
         os.kill(pid, signal.SIGCONT)
         self.await_tolerance(cluster.names, 1)
 

@@ -79,7 +79,7 @@ class RemoteTest(HostsTest):
         # Another backup gets the name while the leader writes this one.
         ssh = (self.tools / "ssh").read_text(encoding="utf-8")
         self.add_tool("ssh", f'case "$*" in *"task backup"*) cp -r {saved} {saved}2;; esac\n{ssh}')
-        self.assertIn("exists now", cluster.deploy("backup", saved + "2", check=False)[1])
+        self.assertIn("it already exists", cluster.deploy("backup", saved + "2", check=False)[1])
         self.assertIn(b"old", pathlib.Path(saved + "2/data.resp").read_bytes())
 
         # One machine is lost for good.
@@ -91,7 +91,7 @@ class RemoteTest(HostsTest):
         self.assertIn("n3    away       ssh cannot reach c@127.0.0.1", text)
         self.assertIn("cannot reach", cluster.deploy("up", check=False)[1])
         text = cluster.deploy("replace", "n3")[1]
-        self.assertIn("n1 n2 n4 vote", text)
+        self.assertIn("voters: n1 n2 n4\n", text)
         self.assertEqual(self.cli("n4", "GET", "k"), "new")
 
         cluster.deploy("down")
@@ -157,7 +157,7 @@ class RemoteTest(HostsTest):
             self.add_tool(name, f'echo {name} "$@" >>{log}\n{reply}\n')
         self.cluster.settings.append("deployment.systemd=true")
         # These services never start.
-        self.assertIn("has ended", self.cluster.deploy("up", check=False)[1])
+        self.assertIn(" exited: ", self.cluster.deploy("up", check=False)[1])
         calls = log.read_text(encoding="utf-8")
         self.assertEqual(calls.count("systemctl enable --now unit.service"), 3)
         self.assertIn("chown -R wringer:wringer", calls)
@@ -254,14 +254,14 @@ class SshTest(HostsTest):
         cluster = self.cluster
         plan = cluster.deploy("plan")[1]
         self.assertEqual(plan.count("would be created"), 3, plan)
-        self.assertIn("leads after", cluster.deploy("up")[1])
+        self.assertIn("is the leader after", cluster.deploy("up")[1])
         self.assertEqual(self.cli("n1", "SET", "k", "old"), "OK")
         saved = cluster.folder + ".saved"
         self.assertIn("1 key", cluster.deploy("backup", saved)[1])
         self.assertFalse(list(pathlib.Path(cluster.folder).glob("*/backup")))
         self.assertEqual(self.cli("n2", "SET", "k", "new"), "OK")
-        self.assertIn("n1 n2 n3 n4 vote", cluster.deploy("add")[1])
-        self.assertIn("is removed", cluster.deploy("remove", "n1")[1])
+        self.assertIn("voters: n1 n2 n3 n4\n", cluster.deploy("add")[1])
+        self.assertIn("n1 removed", cluster.deploy("remove", "n1")[1])
         self.assertEqual(cluster.deploy("restart")[1].count("restarted"), 3)
         self.assertEqual(self.cli("n4", "GET", "k"), "new")
         cluster.deploy("down")

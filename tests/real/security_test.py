@@ -67,7 +67,7 @@ class RemovedNodeTest(RealTest):
         node = self.start_n3()
         self.attack_through(node)
         self.assertEqual(node.returncode, 4)
-        self.assertIn("this node is no member", node.stderr.read())
+        self.assertIn("this node is not a member", node.stderr.read())
 
     def test_a_member_that_has_missed_the_change_does_not_end_the_new_node(self):
         cluster = self.cluster
@@ -81,7 +81,7 @@ class RemovedNodeTest(RealTest):
         file.write_text(old, "utf-8")
         cluster.deploy("down", "n1", "n2")
         node = self.start_n3()
-        self.assertTrue(any("n4 is no member" in line for line in node.stderr))
+        self.assertTrue(any("n4 is not a member" in line for line in node.stderr))
         cluster.deploy("up")
         self.assertEqual(self.ask("n4", "SET", "k", "v"), "OK")
         self.assertNotIn("node.removed",
@@ -111,7 +111,7 @@ class SecretTest(RealTest):
         with subprocess.Popen([WRINGERD, "run", "--data", f"{cluster.folder}/n3"],
                               stderr=subprocess.DEVNULL) as node:
             try:
-                wait_for("the refusal", lambda: "not know the secret" in log.read_text("utf-8"))
+                wait_for("the refusal", lambda: "wrong cluster secret" in log.read_text("utf-8"))
             finally:
                 node.kill()
         self.assertEqual(cluster.deploy("rotate", "all", check=False)[0], 2)

@@ -151,7 +151,7 @@ class WringerdTest(unittest.TestCase):
             .replace('gather = true', 'gather = false'), encoding="utf-8")
         self.node.process.send_signal(signal.SIGHUP)
         wait_for("the reload", lambda: "node.reload" in self.node.said())
-        self.assertIn("only a restart applies wal.gather", self.node.said())
+        self.assertIn("restart required to apply wal.gather", self.node.said())
         self.assertIn("NOAUTH", self.node.cli("GET", "k"))
         self.assertEqual(
             self.node.cli("-a", "secret", "--no-auth-warning", "PING"), "PONG")
@@ -159,15 +159,15 @@ class WringerdTest(unittest.TestCase):
     def test_sighup_refuses_mistakes_and_logs_no_password(self):
         file = pathlib.Path(self.folder, "node.toml")
         for count, (line, error) in enumerate([
-                ('users = "ann:read:hidden"', "`users` needs a password"),
+                ('users = "ann:read:hidden"', "`users` requires a password"),
                 ('password = "hidden" x', "may contain a password"),
                 ('password = hidden', "may contain a password"),
                 ('pasword = "hidden"', "may contain a password"),
                 ('requirepass = "hidden"', "may contain a password"),
                 ('users = """\nann:read:hidden\\q"""', "may contain a password"),
-                ('password = "p"\nusers = """ann:read:a\nann:read:b"""', "named twice"),
-                ('password = "p"\nusers = "ann:write:a ann:read:b"', "named twice"),
-                ('password = "p"\nusers = "ann:read:a hidden"', "no valid user")], 1):
+                ('password = "p"\nusers = """ann:read:a\nann:read:b"""', "duplicate user"),
+                ('password = "p"\nusers = "ann:write:a ann:read:b"', "duplicate user"),
+                ('password = "p"\nusers = "ann:read:a hidden"', "is invalid: use name:read")], 1):
             file.write_text(line + "\n", encoding="utf-8")
             self.node.process.send_signal(signal.SIGHUP)
             wait_for(line, lambda n=count: self.node.said().count("node.reload") == n)
@@ -208,13 +208,13 @@ class WringerdTest(unittest.TestCase):
         self.assertEqual(cli("DEL", "a", "b", "c"), "2")
         self.assertEqual(cli("EXISTS", "a"), "0")
         self.assertIn("not an integer", cli("INCRBY", "a", "x"))
-        self.assertIn("there are no lists", cli("LPUSH", "a", "1"))
+        self.assertIn("Wringer has only strings and hashes, not lists", cli("LPUSH", "a", "1"))
         self.assertEqual(
             cli(stdin="SET w 1\nWATCH w\nSET w 2\nMULTI\nSET w 3\nEXEC\n"
                       "GET w\nDEL w\n").split(),
             ["OK", "OK", "OK", "OK", "QUEUED", "2", "1"])
         self.assertEqual(cli("LEVELS"), "read\nstrong\nwrite\nquorum")
-        self.assertIn("not offered", cli("LEVELS", "READ", "best"))
+        self.assertIn("not supported", cli("LEVELS", "READ", "best"))
         self.assertEqual(cli(stdin="SET r 1\nREADONLY\nGET r\nLEVELS\n").split(),
                          ["OK", "OK", "1", "read", "session", "write", "quorum"])
         self.assertEqual(cli("DEL", "r"), "1")
@@ -334,7 +334,7 @@ class WringerdTest(unittest.TestCase):
             code, text = self.refuse("run", "--data", new, "--create", option,
                                      "127.0.0.1:99999")
             self.assertEqual(code, 2)
-            self.assertIn(f'{option}: "127.0.0.1:99999"', text)
+            self.assertIn(f'{option}: invalid address "127.0.0.1:99999"', text)
         code, text = self.refuse("run", "--data", new, "--create", "--clients",
                                  "0.0.0.0:17999")
         self.assertEqual(code, 2)
@@ -382,7 +382,7 @@ class WringerdTest(unittest.TestCase):
         self.assertNotIn("rror", done)
         base = f"http://127.0.0.1:{self.node.metrics}"
         with urllib.request.urlopen(base + "/health", timeout=50) as answer:
-            self.assertEqual(answer.read(), b"ok\ngroup 2 survives 0 more failures\n")
+            self.assertEqual(answer.read(), b"ok\ngroup 2 tolerates 0 more failures\n")
         head = urllib.request.Request(base + "/health", method="HEAD")
         with urllib.request.urlopen(head, timeout=50) as answer:
             self.assertEqual(answer.status, 200)

@@ -29,7 +29,7 @@ void ExpectFound(const CheckResult& result, const std::string& kind) {
   const Finding& finding = result.findings[0];
   EXPECT_EQ(finding.kind, kind);
   ASSERT_FALSE(finding.explanation.empty());
-  EXPECT_EQ(finding.explanation.back().find("Rule broken"), 0u);
+  EXPECT_EQ(finding.explanation.back().find("Violated property"), 0u);
 }
 
 void HoldAtTheEnd(Sketch* s, const char* node, Tag tag) {

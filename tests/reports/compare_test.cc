@@ -129,9 +129,9 @@ TEST(Choice, ALaterMeasureOnlyBreaksTies) {
           std::int64_t(i + 1) * 100 * 1024 * 1024;
     }
   }
-  EXPECT_EQ(
-      Headline(c),
-      "Take lsm. The cost: disk space 200 MiB instead of 100 MiB with btree.");
+  EXPECT_EQ(Headline(c),
+            "Recommended: lsm. Trade-off: disk space 200 MiB instead of 100 "
+            "MiB with btree.");
 }
 
 // Designs "a", "b", ... with these median latencies of writes, reads and scans.
@@ -152,10 +152,10 @@ Comparison WithLatencies(const std::vector<std::vector<std::int64_t>>& cells) {
 
 TEST(Choice, EqualDesignsDoNotHideADifference) {
   EXPECT_EQ(Headline(WithLatencies({{10, 40}, {10, 40}, {40, 10}, {40, 10}})),
-            "Take a, or b: they are equally good.");
+            "Recommended: a, or b. They are equally good.");
   // "c" and "d" are better only within the error of the model.
   EXPECT_EQ(Headline(WithLatencies({{10, 27}, {10, 27}, {90, 26}, {90, 26}})),
-            "Take a, or b: they are equally good.");
+            "Recommended: a, or b. They are equally good.");
 }
 
 TEST(Choice, DesignsThatBeatEachOtherInACycleLeaveAFront) {
@@ -188,20 +188,21 @@ TEST(Choice, NothingIsRecommendedWithoutEnoughToCompare) {
 
 TEST(Choice, ADesignThatBreaksANeedIsNeverChosen) {
   Comparison c = TwoEngines();
-  EXPECT_EQ(Headline(c), "Take lsm.");
+  EXPECT_EQ(Headline(c), "Recommended: lsm.");
   EXPECT_EQ(Front(c), std::vector<std::size_t>{1});
   c.needs.emplace_back();
   ASSERT_EQ(ParseNeed("linearizable", &c.needs[0]), "");
   // One run with a violation excludes a design.
   c.cells[1].runs[3].guarantees[*FindGuarantee("linearizable")] =
       GuaranteeState::kViolated;
-  EXPECT_EQ(Headline(c), "Take btree: only this design meets what you need.");
-  EXPECT_EQ(
-      RefusedCells(c),
-      std::vector<std::string>{"lsm: \"linearizable\" failed in 1 of 8 runs"});
+  EXPECT_EQ(Headline(c),
+            "Recommended: btree. No other design meets the requirements.");
+  EXPECT_EQ(RefusedCells(c),
+            std::vector<std::string>{
+                "lsm: linearizability was violated in 1 of 8 runs"});
   EXPECT_EQ(WorstRun(c.cells[1]).seed, 4u);
   c.cells[0].runs[0].defect = "crashed";
-  EXPECT_EQ(Headline(c), "No design meets what you need.");
+  EXPECT_EQ(Headline(c), "No design meets the requirements.");
 }
 
 // A design that may lose writes is recommended only if no other design is
@@ -213,17 +214,19 @@ TEST(Advice, ADesignThatMayLoseWritesElsewhereIsNeverTheFirstAnswer) {
   c.cells[0].loses = 0b010;
   c.cells[0].risk = "may lose acknowledged writes after a lost disk";
   EXPECT_EQ(Headline(c),
-            "Take btree: the others are riskier. It may lose acknowledged "
-            "writes after a lost disk. The cost: write, p99 13 ms instead of "
+            "Recommended: btree. The other designs are riskier. It may lose "
+            "acknowledged "
+            "writes after a lost disk. Trade-off: write, p99 13 ms instead of "
             "8.0 ms with lsm.");
   ASSERT_EQ(RiskierCells(c).size(), 1u);
   EXPECT_EQ(RiskierCells(c)[0],
-            "lsm may lose acknowledged writes after a power loss. In return: "
+            "lsm may lose acknowledged writes after a power loss. Advantages: "
             "write, p99 8.0 ms instead of 13 ms.");
   // Designs with the same risk are compared, and the answer says the risk.
   c.cells[0].loses = c.cells[1].loses;
-  EXPECT_EQ(Headline(c),
-            "Take lsm. It may lose acknowledged writes after a power loss.");
+  EXPECT_EQ(
+      Headline(c),
+      "Recommended: lsm. It may lose acknowledged writes after a power loss.");
   EXPECT_TRUE(RiskierCells(c).empty());
 }
 
@@ -244,9 +247,10 @@ TEST(Advice, ClassesOfFaultsCountFirstAndThenRanks) {
 TEST(Advice, ADeadClusterIsOutWhateverItsReason) {
   Comparison c = TwoEngines();
   c.cells[1].runs[2].dead = "n2 and n3 lost their disks";
-  EXPECT_EQ(Headline(c), "Take btree: only this design meets what you need.");
+  EXPECT_EQ(Headline(c),
+            "Recommended: btree. No other design meets the requirements.");
   EXPECT_EQ(RefusedCells(c)[0],
-            "lsm: did not serve again in 1 of 8 runs (n2 and n3 lost their "
+            "lsm: did not recover in 1 of 8 runs (n2 and n3 lost their "
             "disks)");
   EXPECT_EQ(WorstRun(c.cells[1]).seed, 3u);
 }
@@ -258,9 +262,8 @@ TEST(Advice, OfOutagesTheWorstRunCounts) {
   c.cells = {Cell("calm", Measure::kWriteOutage, std::vector<std::int64_t>(8)),
              Cell("stops", Measure::kWriteOutage,
                   {0, stops, stops, 0, stops, 0, 0, stops})};
-  EXPECT_EQ(Headline(c), "Take calm.");
-  EXPECT_EQ(AnswersOf(c)[0].against,
-            "300 ms less than stops, by the worst runs");
+  EXPECT_EQ(Headline(c), "Recommended: calm.");
+  EXPECT_EQ(AnswersOf(c)[0].against, "300 ms less than stops (worst run)");
   // A few milliseconds are a slow operation and no outage.
   for (ComparedRun& run : c.cells[1].runs) {
     run.values[std::size_t(Measure::kWriteOutage)] /= 10;
@@ -282,7 +285,8 @@ TEST(Advice, OneBadRunMayBeChance) {
     c.cells[0].runs[i].values[std::size_t(Measure::kSyncs)] = 4'000;
     c.cells[1].runs[i].values[std::size_t(Measure::kSyncs)] = 3'000;
   }
-  EXPECT_TRUE(absl::StartsWith(Headline(c), "Take three. More --seeds may"));
+  EXPECT_TRUE(
+      absl::StartsWith(Headline(c), "Recommended: three. More --seeds may"));
 }
 
 // Five nodes eliminate three, and four are between them.
@@ -303,7 +307,8 @@ TEST(Advice, ADesignDoesNotWinBecauseItsRivalWasEliminated) {
     }
     syncs += 1'000;
   }
-  EXPECT_TRUE(absl::StartsWith(Headline(c), "Take five.")) << Headline(c);
+  EXPECT_TRUE(absl::StartsWith(Headline(c), "Recommended: five."))
+      << Headline(c);
 }
 
 TEST(Advice, NamesALowAvailabilityThatWasNotAskedFor) {
@@ -313,7 +318,8 @@ TEST(Advice, NamesALowAvailabilityThatWasNotAskedFor) {
     c.cells[1].runs[i].values[std::size_t(Measure::kCanWrite)] = 450'000;
   }
   EXPECT_EQ(Headline(c),
-            "Take lsm. Its write availability is only 45 %, against 100 % "
+            "Recommended: lsm. Its write availability is only 45 %, compared "
+            "to 100 % "
             "with btree.");
 }
 
@@ -367,10 +373,11 @@ TEST(Advice, ALoadIsNoDesignToTake) {
     both.cells[i].design = i % 2 == 0 ? "btree" : "lsm";
     both.cells[i].load = i < 2 ? "clients 10" : "clients 20";
   }
-  EXPECT_EQ(Headline(both), "Under every load: Take lsm.");
+  EXPECT_EQ(Headline(both), "Recommended with every load: lsm.");
   std::swap(both.cells[2].runs, both.cells[3].runs);
-  EXPECT_EQ(Headline(both),
-            "With clients 10: Take lsm. With clients 20: Take btree.");
+  EXPECT_EQ(
+      Headline(both),
+      "Recommended with clients 10: lsm. Recommended with clients 20: btree.");
 }
 
 TEST(Advice, TheKneeIsBeforeTheLoadThatMultipliesTheLatency) {
@@ -396,7 +403,7 @@ TEST(Advice, SaysWhenALimitOfTheClientsDecides) {
              Cell("slow", Measure::kWriteOutage, second)};
   EXPECT_EQ(Headline(c), "No clear difference between the best designs.");
   c.cells[1].runs[0].client_decides = true;
-  EXPECT_TRUE(absl::StrContains(Headline(c), "limit of the clients may hide"));
+  EXPECT_TRUE(absl::StrContains(Headline(c), "the client timeout may hide"));
 }
 
 TEST(Yearly, AddsFailoversAndNodesThatAreDownTogether) {
@@ -447,7 +454,7 @@ void Judge(const std::vector<GuaranteeState>& states, ComparedCell* cell) {
 TEST(Guarantees, OneThatNoRunTestedIsNeverSaidToHold) {
   Comparison c = TwoEngines();
   for (ComparedCell& cell : c.cells) Judge({GuaranteeState::kUntested}, &cell);
-  const std::string note = "Not checked in any run: linearizable.";
+  const std::string note = "Not checked in any run: linearizability.";
   const std::string text =
       ComparisonText(c, {.color = false, .ascii = false, .width = 100});
   EXPECT_TRUE(absl::StrContains(text, note)) << text;
@@ -460,8 +467,9 @@ TEST(Guarantees, OneThatNoRunTestedIsNeverSaidToHold) {
   // A condition that was never tested is not fulfilled.
   c.needs.emplace_back();
   ASSERT_EQ(ParseNeed("linearizable", &c.needs[0]), "");
-  EXPECT_EQ(Headline(c), "No design meets what you need.");
-  EXPECT_EQ(RefusedCells(c)[0], "btree: linearizable was tested in no run");
+  EXPECT_EQ(Headline(c), "No design meets the requirements.");
+  EXPECT_EQ(RefusedCells(c)[0],
+            "btree: linearizable was not tested in any run");
 }
 
 TEST(Guarantees, SayHowManyRunsTestedThem) {
@@ -469,21 +477,21 @@ TEST(Guarantees, SayHowManyRunsTestedThem) {
   Judge({GuaranteeState::kUntested, GuaranteeState::kHolds}, &c.cells[0]);
   EXPECT_TRUE(GuaranteesShown(c).empty());
   EXPECT_EQ(GuaranteeNotes(c)[1],
-            "Held in the runs that tested it: linearizable (12 of 16).");
+            "Held in the runs that tested it: linearizability (12 of 16).");
   EXPECT_EQ(GuaranteeText(c.cells[0], *FindGuarantee("linearizable")),
             "holds in 4 of 8");
   // The designs differ, so the table shows it.
   Judge({GuaranteeState::kUntested}, &c.cells[0]);
   EXPECT_EQ(GuaranteesShown(c).size(), 1u);
   EXPECT_TRUE(absl::StrContains(ComparisonMarkdown(c),
-                                "| linearizable | not checked | holds |"));
+                                "| linearizability | not checked | holds |"));
 }
 
 TEST(Outputs, SayTheAnswerAndFitTheTerminal) {
   const Comparison c = TwoEngines();
   const std::string text =
       ComparisonText(c, {.color = false, .ascii = false, .width = 100});
-  EXPECT_TRUE(absl::StrContains(text, "Take lsm."));
+  EXPECT_TRUE(absl::StrContains(text, "Recommended: lsm."));
   EXPECT_TRUE(absl::StrContains(text, "8.0 ms"));
   for (std::size_t from = 0; from < text.size();) {
     const std::size_t end = text.find('\n', from);
@@ -496,7 +504,7 @@ TEST(Outputs, SayTheAnswerAndFitTheTerminal) {
 
 TEST(Outputs, TextOfUsersIsNeverCodeInThePage) {
   const std::string page = ComparisonPage(TwoEngines());
-  EXPECT_TRUE(absl::StrContains(page, "<h1>Take lsm.</h1>"));
+  EXPECT_TRUE(absl::StrContains(page, "<h1>Recommended: lsm.</h1>"));
   EXPECT_FALSE(absl::StrContains(page, "<LSM>"));
   EXPECT_FALSE(absl::StrContains(page, "<!--wringer:"));
 }

@@ -130,7 +130,7 @@ TEST(Curves, MoreThanSevenNodesShareALine) {
   EXPECT_EQ(lines(7).size(), 7u);
   const std::vector<NodeLine> shared = lines(8);
   ASSERT_EQ(shared.size(), 1u);
-  EXPECT_EQ(shared[0].name, "greatest of 8 nodes");
+  EXPECT_EQ(shared[0].name, "max of 8 nodes");
   EXPECT_EQ(shared[0].values[2], 1234);
   EXPECT_EQ(shared[0].values[3], 0);
 }

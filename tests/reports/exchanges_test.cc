@@ -530,9 +530,9 @@ TEST(Exchanges, TheReaderRejectsWhatTheChecksCannotUse) {
         .Verdict();
   };
   EXPECT_TRUE(absl::StrContains(verdict("'key':'k'", "'offset':0"),
-                                "needs a valid \"msg\""));
+                                "requires a valid \"msg\""));
   EXPECT_TRUE(absl::StrContains(verdict("'key':'k','msg':1", kAck),
-                                "needs \"offset\""));
+                                "requires \"offset\""));
   CallSequence calls = Sends();
   calls.history.exchange(0).response_message = 99;
   EXPECT_TRUE(absl::StrContains(calls.Verdict(), "earlier message"));

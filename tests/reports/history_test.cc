@@ -142,7 +142,7 @@ TEST(History, AFileCutAtTheEndOfALineIsRefused) {
   const std::string cut = text.substr(0, last);
   const std::string more = text + text.substr(last);
   EXPECT_TRUE(ReadJsonl(text).ok());
-  EXPECT_NE(ReadJsonl(cut).status().message().find("the end is missing"),
+  EXPECT_NE(ReadJsonl(cut).status().message().find("the file is truncated"),
             std::string::npos);
   EXPECT_FALSE(ReadJsonl(text.substr(0, header)).ok());
   EXPECT_FALSE(ReadJsonl(more).ok());
@@ -162,11 +162,10 @@ TEST(History, JsonlMistakesNameTheirLine) {
     return history.ok() ? "" : std::string(history.status().message());
   };
   EXPECT_EQ(error(header + op), "");
-  EXPECT_EQ(error(""), "line 1: no header");
-  EXPECT_EQ(error("{}"), "line 1: no \"format\"");
+  EXPECT_EQ(error(""), "line 1: missing header");
+  EXPECT_EQ(error("{}"), "line 1: missing \"format\"");
   EXPECT_EQ(error(header + op + op),
-            "line 3: \"op\" must be a number other than 0, given to no other "
-            "operation");
+            "line 3: \"op\" must be a unique nonzero number");
   const auto with = [&](const std::string& from, const std::string& to) {
     std::string text = op;
     text.replace(text.find(from), from.size(), to);
@@ -174,20 +173,21 @@ TEST(History, JsonlMistakesNameTheirLine) {
   };
   EXPECT_EQ(with("put", "pot"),
             "line 2: \"kind\" must be get, put, delete or cas");
-  EXPECT_EQ(with("[6,2]", "[4,2]"), "line 2: it returns before its call");
-  EXPECT_EQ(with("\"client\":1,", ""), "line 2: no \"client\"");
+  EXPECT_EQ(with("[6,2]", "[4,2]"),
+            "line 2: the operation returns before its call");
+  EXPECT_EQ(with("\"client\":1,", ""), "line 2: missing \"client\"");
   EXPECT_EQ(with("\"client\"", "\"klient\":1,\"client\""),
             "line 2: unknown member \"klient\"");
   EXPECT_EQ(with("00ff", "0ff"), "line 2: \"value\" must be 16 hex digits");
   EXPECT_EQ(error(header + "{\"holds\":\"n1\",\"key\":\"k\",\"tag\":1,"
                            "\"found\":false}"),
-            "line 2: not below the line of its replica");
+            "line 2: this line must follow the line of its replica");
   EXPECT_EQ(error(R"({"format":"wringer-history-5"})"
                   "\n"
                   R"({"txn":1,"client":1,"call":[5,1],)"
                   R"("return":[6,2],"outcome":"ok","groups":1,)"
                   R"("attempts":1,"keys":[{"key":"k"},{"key":"k"}]})"),
-            "line 2: in \"keys\": a key is listed twice");
+            "line 2: in \"keys\": duplicate key");
 }
 
 TEST(History, SealSortsWhatCameOutOfOrder) {

@@ -189,7 +189,7 @@ TEST(JepsenEdn, EachKeyIsARegisterOfItsOwn) {
   EXPECT_EQ(Verdict(ImportJepsenJson(json, {})), kLegal) << json;
   EXPECT_EQ(ErrorOf(ImportJepsenEdn(
                 TwoKeys(1, 1) + "{:process 0 :type :invoke :f :read}", {})),
-            "line 7: no :key, which other operations of the file have");
+            "line 7: missing :key; other operations in the file have one");
   EXPECT_EQ(GuessFormat("INFO  jepsen.core - Worker 0 starting"), "jepsen-log");
   EXPECT_EQ(GuessFormat("{:process 0 :type :invoke :f :read :key \"a\"}"),
             "jepsen-edn");
@@ -315,22 +315,22 @@ TEST(JepsenEdn, MistakesNameTheirLine) {
     return ErrorOf(ImportJepsenEdn(text, {}));
   };
   EXPECT_EQ(error("\n{:process 0 :type :invoke :f :write"),
-            "line 2: no closing '}' for the form of line 2");
+            "line 2: missing '}' for the form that starts at line 2");
   EXPECT_EQ(error("{:process 0 :type :invoke :f :append :value 1}"),
             "line 1: :f :append is not an operation of model cas-register");
   EXPECT_EQ(error("\n\n{:process 0 :type :ok :f :write :value 1}"),
-            "line 3: process 0 completes, but nothing is open; every operation "
-            "needs its :invoke event");
+            "line 3: process 0 has a completion without an invocation; every "
+            "operation requires an :invoke event");
   EXPECT_EQ(error("{:process 0 :type :invoke :f :cas :value 1}"),
-            "line 1: a cas needs :value [old new]");
+            "line 1: cas requires :value [old new]");
   EXPECT_EQ(error("{:process 0 :type :maybe :f :cas}"),
-            "line 1: :type must be :invoke :ok :fail or :info");
-  EXPECT_EQ(error("{:type :ok}"),
-            "line 1: no :process, which names the client");
+            "line 1: :type must be :invoke, :ok, :fail or :info");
+  EXPECT_EQ(error("{:type :ok}"), "line 1: missing :process (the client ID)");
   EXPECT_EQ(error("17"), "line 1: expected a map {:process ...}");
   EXPECT_EQ(error("{:process 0 :type :invoke :f :read}\n"
                   "{:process 0 :type :invoke :f :read}"),
-            "line 2: process 0 calls again; its call of line 1 is still open");
+            "line 2: process 0 invokes an operation while its call at line 1 "
+            "is still pending");
 }
 
 TEST(JepsenEdn, ARegisterStartsAsNilUnlessAsked) {
@@ -491,17 +491,17 @@ TEST(JepsenLog, MistakesNameTheirLine) {
   const auto error = [](const std::string& text) {
     return ErrorOf(ImportJepsenLog(text, {}));
   };
-  EXPECT_EQ(error("INFO ok\nrubbish\n"), "line 2: not a line of a Jepsen log");
+  EXPECT_EQ(error("INFO ok\nrubbish\n"), "line 2: not a Jepsen log line");
   EXPECT_EQ(error("INFO  jepsen.util - x\t:ok\t:read\t1"),
             "line 1: the process is not a number");
   EXPECT_EQ(error("INFO  jepsen.util - :client\t:ok\t:read\t1"),
             "line 1: the process is not a number");
   EXPECT_TRUE(absl::StrContains(error("INFO  jepsen.util - 0 :ok :cas false"),
-                                "write :fail"));
+                                "use :fail"));
   EXPECT_EQ(error("INFO  jepsen.util - 1\t:invoke\t:steal\t1"),
             "line 1: unknown operation :steal");
   EXPECT_EQ(error("INFO  jepsen.util - 1\t:invoke\t:write\t[}"),
-            "line 1: bad value [}");
+            "line 1: invalid value [}");
 }
 
 TEST(PorcupineKv, AppendsConcatenate) {

@@ -103,8 +103,8 @@ TEST(Gallery, EachScenarioStandsBelowOneTopic) {
   EXPECT_EQ(Occurrences(page, "<section id=\"topic-"), 2u);
   const std::string text = GalleryText(items, {.width = 80});
   EXPECT_LT(text.find("Lost writes"), text.find("a.toml"));
-  EXPECT_LT(text.find("a.toml"), text.find("Data moves"));
-  EXPECT_LT(text.find("Data moves"), text.find("b.toml"));
+  EXPECT_LT(text.find("a.toml"), text.find("Sharding"));
+  EXPECT_LT(text.find("Sharding"), text.find("b.toml"));
 }
 
 TEST(Page, SameReportSameBytes) {

@@ -10,6 +10,7 @@
 #include "reports/render/result_json.h"
 #include "reports/render/story.h"
 #include "reports/render/timeline.h"
+#include "reports/report/check_labels.h"
 #include "tests/reports/failover.h"
 #include "tests/reports/sketch.h"
 
@@ -18,6 +19,42 @@ namespace {
 
 std::vector<CheckResult> Results(const History& history) {
   return CheckHistory(history);
+}
+
+TEST(CheckLabels, AViolationNeverHasTheLabelOfWhatHolds) {
+  for (const CheckResult& check : Results(AsyncFailover())) {
+    const CheckLabels labels = CheckLabelsOf(check);
+    EXPECT_NE(labels.violated, labels.held) << check.id;
+    EXPECT_NE(labels.violated, labels.property) << check.id;
+    EXPECT_FALSE(labels.violated.starts_with("no ")) << labels.violated;
+    EXPECT_FALSE(labels.property.starts_with("no ")) << labels.property;
+  }
+}
+
+TEST(CheckLabels, AnUnknownCheckStillStatesItsFailure) {
+  CheckResult check;
+  check.name = "snapshot isolation";
+  EXPECT_EQ(CheckLabelsOf(check).violated, "snapshot isolation violated");
+  check.name = "strict serializable";
+  EXPECT_EQ(CheckLabelsOf(check).violated, "not strict serializable");
+  check.name = "latency";
+  check.is_limit = true;
+  EXPECT_EQ(CheckLabelsOf(check).violated, "latency too high");
+}
+
+TEST(CheckLabels, TheFirstFindingNamesTheFailure) {
+  CheckResult check;
+  check.name = "queue";
+  check.findings.emplace_back().kind = "duplicate-apply";
+  check.findings.emplace_back().kind = "lost-ack";
+  EXPECT_EQ(CheckLabelsOf(check).violated, "element dequeued twice");
+
+  check.name = "converges";
+  check.id = "convergence";
+  check.findings[0].kind = "late-convergence";
+  EXPECT_EQ(CheckLabelsOf(check).violated, "did not converge in time");
+  check.findings[0].kind = "divergence";
+  EXPECT_EQ(CheckLabelsOf(check).violated, "replicas differ");
 }
 
 TEST(Render, CheckLines) {
@@ -31,12 +68,21 @@ TEST(Render, CheckLines) {
   . acknowledged writes lost     1 of 2 acknowledged writes                           not guaranteed
   + no phantom value             3 values checked
   + converges                    2.1 s after the load ended   (limit 5 s)
-  ! each request at most once    undecided: the budget of steps was used up             INCONCLUSIVE
+  ! at-most-once execution       undecided: the budget of steps was used up             INCONCLUSIVE
 )");
   EXPECT_EQ(CheckLines({results[2], results[0]}, {}),
             R"(  ✓ no phantom value             3 values checked
   ✗ not linearizable             key "k17" at 7.412 s                                         SAFETY
 )");
+}
+
+TEST(Render, TheVerdictFollowsWrappedText) {
+  const std::string line = CheckLine(
+      LineSign::kViolated, "name",
+      "a summary that is too long for one line of the terminal, so it wraps",
+      "SAFETY", {});
+  EXPECT_LT(line.find('\n'), line.find("wraps"));
+  EXPECT_TRUE(line.ends_with(" SAFETY\n")) << line;
 }
 
 TEST(Render, StoryOfLateConvergenceHasTheFaultBeforeIt) {
@@ -64,18 +110,18 @@ TEST(Render, Story) {
      7.233 s  n2         goes down
      7.233 s  fault      power-loss on n2             effective: 3 unsynced WAL records gone
      7.396 s  n4         becomes leader, term 5       its log ends 1 entry before v902
-     7.412 s  client 6   get k17 -> v871              answered by n4 (leader, term 5)
-Why that is wrong
+     7.412 s  client 6   get k17 -> v871              served by n4 (leader, term 5)
+Explanation
   1. client 2 called put k17 = v871 at 7.040 s; it was acknowledged by n2 (leader, term 4) at
      7.051 s.
-  2. After that client 3 called put k17 = v902 at 7.095 s; it was acknowledged by n2 (leader, term
-     4) at 7.108 s.
-  3. Later, client 6 called get k17 -> v871 at 7.404 s; it was answered by n4 (leader, term 5) at
+  2. Then client 3 called put k17 = v902 at 7.095 s; it was acknowledged by n2 (leader, term 4) at
+     7.108 s.
+  3. Later, client 6 called get k17 -> v871 at 7.404 s; it was served by n4 (leader, term 5) at
      7.412 s.
-  4. v871 was written once and cannot come back; so v902, in between, should have been seen.
+  4. That operation should have seen v902 or a newer version, because v871 had been overwritten.
   5. No client ever saw v902 again: an acknowledged write was lost.
-  6. Rule broken: every operation takes effect at one moment between its call and its response
-     (linearizability).
+  6. Violated property: linearizability (every operation takes effect atomically between its call
+     and its response).
 )");
 }
 
@@ -122,7 +168,7 @@ TEST(Render, Json) {
   WriteResults(history, {Results(history)[1]}, &json);
   EXPECT_EQ(
       text,
-      R"([{"name":"lost-acks","title":"no acknowledged write lost","passed":false,"status":"violated","guaranteed":true,"violations":1,"coverage":2,"left_out":0,"method":"final state + later operations","steps":3,"summary":"1 of 2 acknowledged writes","notes":[],"findings":[{"kind":"lost-ack","key":"k17","at_ns":7412000000,"count":1,"counted_all":true,"ops":[{"op":871,"client":2,"text":"put k17 = v871","outcome":"ok","node":"n2","call_ns":7040000000,"return_ns":7051000000,"term":4,"index":40},{"op":902,"client":3,"text":"put k17 = v902","outcome":"ok","node":"n2","call_ns":7095000000,"return_ns":7108000000,"term":4,"index":41},{"op":911,"client":6,"text":"get k17 -> v871","outcome":"ok","node":"n4","call_ns":7404000000,"return_ns":7412000000,"term":5,"index":40}],"faults":["lose"],"explanation":["client 3's put k17 = v902 was acknowledged by n2 (leader, term 4) at 7.108 s.","Later client 6's get k17 -> v871, called at 7.404 s and answered by n4 (leader, term 5), saw an older version; v902 was never seen again.","Rule broken: an acknowledged write stays until it is overwritten."]}]}])");
+      R"([{"name":"lost-acks","title":"no acknowledged write lost","passed":false,"status":"violated","guaranteed":true,"violations":1,"coverage":2,"left_out":0,"method":"final state + later operations","steps":3,"summary":"1 of 2 acknowledged writes","notes":[],"findings":[{"kind":"lost-ack","key":"k17","at_ns":7412000000,"count":1,"counted_all":true,"ops":[{"op":871,"client":2,"text":"put k17 = v871","outcome":"ok","node":"n2","call_ns":7040000000,"return_ns":7051000000,"term":4,"index":40},{"op":902,"client":3,"text":"put k17 = v902","outcome":"ok","node":"n2","call_ns":7095000000,"return_ns":7108000000,"term":4,"index":41},{"op":911,"client":6,"text":"get k17 -> v871","outcome":"ok","node":"n4","call_ns":7404000000,"return_ns":7412000000,"term":5,"index":40}],"faults":["lose"],"explanation":["client 3's put k17 = v902 was acknowledged by n2 (leader, term 4) at 7.108 s.","Later, client 6's get k17 -> v871, called at 7.404 s and served by n4 (leader, term 5), saw an older version; v902 was never seen again.","Violated property: an acknowledged write persists until it is overwritten."]}]}])");
 }
 
 TEST(Render, ForeignStory) {
@@ -137,12 +183,12 @@ TEST(Render, ForeignStory) {
   ASSERT_EQ(result.findings.size(), 1u);
   EXPECT_EQ(ForeignStoryText(*history, result.findings[0], {}),
             R"(What happened
-  process 1: read -> 2 (line 3, answered line 4)
-Why that is wrong
-  1. process 1: read -> 2 (line 3, answered line 4) needs 2, which was never written; the register
-     started as nil.
-  2. Rule broken: every operation takes effect at one moment between its call and its response
-     (linearizability).
+  process 1: read -> 2 (line 3, response at line 4)
+Explanation
+  1. process 1: read -> 2 (line 3, response at line 4) requires 2, which was never written; the
+     register started as nil.
+  2. Violated property: linearizability (every operation takes effect atomically between its call
+     and its response).
 )");
 }
 

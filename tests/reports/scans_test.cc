@@ -84,7 +84,8 @@ struct Written {
 std::string KindOf(const CheckResult& result) {
   if (result.findings.empty()) return "";
   EXPECT_EQ(result.status, CheckStatus::kViolated);
-  EXPECT_EQ(result.findings[0].explanation.back().find("Rule broken"), 0u);
+  EXPECT_EQ(result.findings[0].explanation.back().find("Violated property"),
+            0u);
   return result.findings[0].kind;
 }
 
@@ -143,7 +144,8 @@ TEST(Scans, ANewValueBesideOneThatWasReplacedBeforeIsTorn) {
   const CheckResult result = w.Judge();
   ASSERT_EQ(KindOf(result), "torn-scan");
   EXPECT_EQ(result.findings[0].explanation[1],
-            "It has v4 of a, which entry 4 wrote, and v2 of b, which was "
+            "The result has v4 of a, which entry 4 wrote, but it has v2 of b, "
+            "which was "
             "replaced after entry 2.");
 }
 

@@ -436,7 +436,7 @@ TEST(ForeignTransactions, TheSearchRefutesWhatNoForcedOrderDoes) {
   ASSERT_EQ(KindsOf(result), "G-nonadjacent");
   EXPECT_TRUE(
       absl::StrContains(absl::StrJoin(result.findings[0].explanation, " "),
-                        "The search found no order"));
+                        "The search found no valid order"));
 }
 
 TEST(ForeignTransactions, NoVersionIsSaidToBeOlderThanItself) {
@@ -570,8 +570,8 @@ TEST(Collections, AReadMayCountAddsThatOverlapIt) {
                      "{:process 1 :type :ok :f :read :value ", value, "}"));
   };
   EXPECT_EQ(read("-1"), "");
-  EXPECT_EQ(read("-2"), "stale-read");
-  EXPECT_EQ(read("2"), "stale-read");
+  EXPECT_EQ(read("-2"), "wrong-sum");
+  EXPECT_EQ(read("2"), "wrong-sum");
 }
 
 TEST(Collections, AMissingElementIsNotAlwaysLost) {
@@ -618,7 +618,7 @@ TEST(Collections, EachKeyIsCheckedSeparately) {
   const std::string add = Op("ok", "add", "1 :key 1");
   EXPECT_EQ(Collect(Collection::kCounter, add + Op("ok", "add", "2 :key 2") +
                                               Op("ok", "read", "3 :key 2")),
-            "stale-read");
+            "wrong-sum");
   EXPECT_FALSE(
       ResultOf(Collection::kCounter, add + Op("ok", "read", "1")).ok());
   // Here the pair is an element.
@@ -642,7 +642,7 @@ TEST(Collections, AnAnswerDoesNotReplaceTheArgument) {
       Answered("add", "1", "1") + Answered("add", "1", "2");
   EXPECT_EQ(Collect(Collection::kCounter, adds + Op("ok", "read", "2")), "");
   EXPECT_EQ(Collect(Collection::kCounter, adds + Op("ok", "read", "3")),
-            "stale-read");
+            "wrong-sum");
 }
 
 TEST(Collections, ADequeueOfNilFoundNoElement) {

@@ -343,11 +343,13 @@ class Claims {
     } else if (is(std::sscanf(text, "T%zu read %zu = %d, which T%zu wrote%n",
                               &b, &key, &value, &a, &end)) ||
                is(std::sscanf(
-                   text, "T%zu's read of %zu has %d, which T%zu appended%n", &b,
+                   text,
+                   "T%zu's read of %zu contains %d, which T%zu appended%n", &b,
                    &key, &value, &a, &end))) {
       EXPECT_TRUE(T(b).Has(false, value) && T(a).Has(true, value)) << text;
     } else if (is(std::sscanf(
-                   text, "T%zu's read of %zu lacks %d, which T%zu appended%n",
+                   text,
+                   "T%zu's read of %zu is missing %d, which T%zu appended%n",
                    &a, &key, &value, &b, &end))) {
       const auto lacks = [&](const SmallStep& step) {
         return !step.writes && step.key == key &&
@@ -366,12 +368,12 @@ class Claims {
                    &a, &key, &b, &other, &end))) {
       EXPECT_TRUE(T(a).Uses(false, key) && T(b).Has(true, other)) << text;
     } else if (is(std::sscanf(text,
-                              "the read of %zu in line %*d has T%zu's %d "
+                              "the read of %zu at line %*d contains T%zu's %d "
                               "%15[a-z ]T%zu's %d%n",
                               &key, &a, &value, word, &b, &other, &end))) {
       EXPECT_TRUE(T(a).Has(true, value) && T(b).Has(true, other)) << text;
-    } else if (is(std::sscanf(text, "T%zu's append to %zu is the later one%n",
-                              &b, &key, &end))) {
+    } else if (is(std::sscanf(text, "T%zu's append to %zu came later%n", &b,
+                              &key, &end))) {
       EXPECT_TRUE(T(b).Uses(true, key)) << text;
     }
     return end > 0;

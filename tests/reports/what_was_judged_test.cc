@@ -44,14 +44,12 @@ TEST(WhatWasJudged, ReadsThatGuaranteeNoOrderAreCounted) {
   CheckResult result = ResultOf(Check::kLinearizable, s);
   EXPECT_TRUE(result.holds());
   EXPECT_EQ(result.left_out, 1u);
-  EXPECT_EQ(
-      result.summary,
-      "writes and strong reads of 1 key; 1 local read guarantee no order");
+  EXPECT_EQ(result.summary,
+            "writes and strong reads of 1 key; 1 local read was not checked");
   s[s.Get("k", old, 9, 10)].read_given = ReadLevel::kSession;
   result = ResultOf(Check::kLinearizable, s);
-  EXPECT_EQ(
-      result.summary,
-      "writes and strong reads of 1 key; 2 weak reads guarantee no order");
+  EXPECT_EQ(result.summary,
+            "writes and strong reads of 1 key; 2 weak reads were not checked");
 }
 
 TEST(WhatWasJudged, WeakReadsAloneTestNoOrder) {
@@ -61,14 +59,13 @@ TEST(WhatWasJudged, WeakReadsAloneTestNoOrder) {
   s[s.Get("k", a, 5, 6)].read_given = ReadLevel::kLocal;
   CheckResult result = ResultOf(Check::kLinearizable, s);
   EXPECT_EQ(result.status, CheckStatus::kNotApplicable);
-  EXPECT_EQ(
-      result.summary,
-      "nothing was read, except by 2 local reads, which guarantee no order");
+  EXPECT_EQ(result.summary,
+            "nothing was read, except by 2 local reads, which are not checked");
   s.Get("other", kInitialTag, 7, 8);
   result = ResultOf(Check::kLinearizable, s);
   EXPECT_EQ(result.summary,
             "no key was both written and read, except by 2 local reads, which "
-            "guarantee no order");
+            "are not checked");
 }
 
 TEST(WhatWasJudged, DeletesOfNothingTestNoCheck) {
@@ -102,7 +99,7 @@ TEST(WhatWasJudged, TheLastLostWriteIsTold) {
   // The damage shows in the end, so the fault after the write is its cause.
   EXPECT_EQ(finding.at_ns, 120 * Sketch::kMs);
   EXPECT_EQ(finding.faults, std::vector<std::uint32_t>{0});
-  EXPECT_EQ(finding.explanation[1], "At the end n1 holds no value of k.");
+  EXPECT_EQ(finding.explanation[1], "At the end, n1 holds no value for k.");
 }
 
 TEST(WhatWasJudged, OnlyWhatAClientReadCountsAsNoticed) {

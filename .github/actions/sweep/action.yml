@@ -1,22 +1,22 @@
 # Sweeps the scenarios of another repository (docs/how-to/ci.md).
 name: Wringer sweep
-description: Runs scenarios with many seeds, and fails for failures that the main branch did not have.
+description: Runs scenarios with many seeds, and fails if it finds failures that do not occur on the main branch.
 
 inputs:
   scenarios:
-    description: Files or folders, separated by spaces
+    description: Scenario files or directories, separated by spaces
     default: scenarios/
   duration:
-    description: Real time to sweep
+    description: Wall-clock time budget of the sweep
     default: 3min
   arguments:
-    description: More flags of `wringer sweep`
+    description: Additional flags for `wringer sweep`
     default: ""
   program:
-    description: A program of your own that uses the library. If empty, the release is downloaded
+    description: Path of your own binary that is built with the Wringer library. If empty, the Wringer release is downloaded
     default: ""
   name:
-    description: Names the baseline and the artifact. Each sweep of a repository needs its own
+    description: Name of the baseline and the artifact. Must be unique for each sweep in a repository
     default: wringer
 
 runs:
@@ -77,7 +77,7 @@ runs:
         path: .wringer/baseline
         key: ${{ inputs.name }}-baseline-${{ github.sha }}-${{ github.run_attempt }}
 
-    - name: Attach pages and capsules
+    - name: Upload reports and capsules
       if: always()
       uses: actions/upload-artifact@v4
       with:

@@ -47,7 +47,8 @@ absl::Status AuditState(
   if (!stored.has_value() || found == *stored) return absl::OkStatus();
   return absl::InternalError(
       "its data does not match the digest of its writes, so its storage engine "
-      "has lost or revived a value, or has returned a wrong old value for a "
+      "has lost or resurrected a value, or has returned a wrong old value for "
+      "a "
       "write");
 }
 

@@ -381,9 +381,9 @@ absl::Status Applier::TakeFormat(Slice number) {
   if (!in.done()) return absl::DataLossError("the format cannot be read");
   if (format > options_.newest_format) {
     return absl::FailedPreconditionError(
-        absl::StrCat("the other nodes run a newer program: the log has format ",
-                     format, ", and this program knows formats up to ",
-                     options_.newest_format, "; install the newer one"));
+        absl::StrCat("the other nodes run a newer version: the log has format ",
+                     format, ", but this version supports formats up to ",
+                     options_.newest_format, "; upgrade this node"));
   }
   format_ = std::max(format_, Format(format));
   return absl::OkStatus();

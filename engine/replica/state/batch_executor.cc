@@ -175,7 +175,7 @@ absl::Status DeleteExpired(const wire::CommandView& command,
                            storage::WriteBatch* effects, StateDigest* delta) {
   std::vector<EndedValue> values;
   if (!DecodeEnded(command.value, &values)) {
-    return absl::DataLossError("a list of ended values cannot be read");
+    return absl::DataLossError("a list of expired values cannot be read");
   }
   BatchState state(engine, Viewpoint(), position, effects, delta);
   std::string record;

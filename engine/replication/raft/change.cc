@@ -138,7 +138,7 @@ void Raft::OnChangeMembers(const ChangeMembers& change, Ready& ready) {
                           next.voters.incoming.end(), [this](NodeId node) {
                             return voters().Includes(node) || HasAnswered(node);
                           })) {
-    status_.refused = "has no answer of a new voter yet";
+    status_.refused = "has not heard from a new voter yet";
   }
   if (!status_.refused.empty()) {
     Refuse(change.ticket, Outcome::kUnavailable, ready);

@@ -64,7 +64,7 @@ class File {
         return posix::WriteAll(fd_->get(), bytes, "write the backup");
       }
       return absl::ResourceExhaustedError(
-          "its disk has no space for a copy of its data");
+          "not enough disk space for a copy of the data");
     });
   }
   absl::Status Sync() const {
@@ -118,7 +118,7 @@ absl::Status WriteFiles(
     const auto since = after.entries.find(group.group);
     if (since != after.entries.end() && since->second > group.at.index) {
       return absl::FailedPreconditionError(
-          "its data is older than that backup: write a whole backup");
+          "its data is older than that backup: create a full backup");
     }
     WR_RETURN_IF_ERROR(WriteData(
         group.engine, group.view.get(),

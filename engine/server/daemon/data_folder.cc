@@ -165,7 +165,7 @@ std::string EncodeIdentity(const Identity& identity) {
 }
 
 absl::StatusOr<Identity> DecodeIdentity(Slice bytes) {
-  const auto damaged = [] { return absl::DataLossError("node.id is damaged"); };
+  const auto damaged = [] { return absl::DataLossError("node.id is corrupt"); };
   if (bytes.size() != kIdentityBytes) return damaged();
   const Slice covered = bytes.substr(0, bytes.size() - sizeof(std::uint32_t));
   if (Reader(bytes.substr(covered.size())).U32() != Crc32c(covered)) {
@@ -230,8 +230,8 @@ absl::StatusOr<std::string> ReadSecret(const std::string& folder) {
   if (std::all_of(lines.begin(), lines.end(), is_long))
     return std::string(secret);
   return absl::FailedPreconditionError(absl::StrCat(
-      path, " has fewer than ", kMinSecret,
-      " characters in a line: copy it from another node of the cluster"));
+      path, " has a line shorter than ", kMinSecret,
+      " characters: copy the file from another node in the cluster"));
 }
 
 bool DataFolder::IsFormatted(const std::string& path) {
@@ -277,7 +277,7 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(
   if (!IsFormatted(path)) {
     return absl::FailedPreconditionError(absl::StrCat(
         path,
-        " is not the directory of a node: it has no node.id. To create a new "
+        " is not a node directory: it has no node.id. To create a new "
         "node there: wringerd run --data ",
         path, " --create"));
   }
@@ -368,8 +368,8 @@ absl::Status DataFolder::KeepSplit(const std::string& split_at) {
   if (absl::StartsWith(first, checksum)) return absl::OkStatus();
   if (identity_.born && !first.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "split_at has changed, so keys would be looked for in the wrong "
-        "groups: set it again to what follows the number in ",
+        "split_at has changed, so keys would be looked up in the wrong groups: "
+        "restore the value that follows the number in ",
         file));
   }
   return posix::ReplaceFile(file, absl::StrCat(checksum, split_at, "\n"),

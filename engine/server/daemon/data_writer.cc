@@ -44,7 +44,7 @@ absl::Status ReadIndexes(storage::Iterator* it, IndexOrders* indexes) {
        it->Valid() && replica::IsIndexKey(it->key()); it->Next()) {
     query::Index index;
     if (!query::DecodeIndex(it->value(), &index)) {
-      return absl::DataLossError("the description of an index cannot be read");
+      return absl::DataLossError("cannot decode an index definition");
     }
     indexes->insert(query::OrderToCreate(index.spec));
   }
@@ -73,7 +73,7 @@ absl::Status WriteValues(
     if (++seen % kSlice == 0) pause();
     replica::StoredValue stored;
     if (!replica::DecodeStored(it->value(), &stored)) {
-      return absl::DataLossError("a stored value cannot be read");
+      return absl::DataLossError("cannot decode a stored value");
     }
     if (stored.tombstone || stored.position.index <= after) continue;
     ++written->keys;

@@ -124,13 +124,13 @@ absl::StatusOr<Exported> Export(std::unique_ptr<DataFolder> folder,
                       ReplicaOptionsOf(options, identity));
   if (identity.model != "raft") {
     return absl::UnimplementedError(
-        "only nodes of the model raft can be exported: without a leader, the "
+        "export requires the raft model: without a leader, the "
         "newest value of a key may be on any node");
   }
   const bool retires = replica.replication.members.size() > 1;
   if (retires && !may_retire) {
     return absl::FailedPreconditionError(
-        "after an export this node could never run again in its cluster. Use "
+        "an exported node can never rejoin its cluster. Use "
         "`wringer deploy backup`; if the other nodes are lost, add --retire");
   }
   WR_RETURN_IF_ERROR(folder->KeepSplit(options.split_at));

@@ -86,7 +86,7 @@ NewNode FirstNode() {
 absl::StatusOr<std::string> ReadText(const std::string& path) {
   absl::StatusOr<std::string> text = posix::ReadFile(path);
   if (text.ok()) return text;
-  return absl::InvalidArgumentError(absl::StrCat(path, ": cannot be read"));
+  return absl::InvalidArgumentError(absl::StrCat("cannot read ", path));
 }
 
 constexpr char kReplaceFolder[] =
@@ -241,10 +241,11 @@ absl::Status CheckWitness(const CommandLine& line, const NodeFile& file,
   if (!HasMark(line.data, "witness")) {
     if (witness) WR_RETURN_IF_ERROR(CreateMark(line.data, "witness"));
   } else if (!witness) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        line.data,
-        " belongs to a witness and has no data. Keep it the witness, or ",
-        kReplaceFolder));
+    return absl::FailedPreconditionError(
+        absl::StrCat(line.data,
+                     " belongs to a witness and has no data. Keep running it "
+                     "as the witness, or ",
+                     kReplaceFolder));
   }
   if (!witness || line.to.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
@@ -319,9 +320,8 @@ std::string WhyNoSpace(const std::string& folder) {
   if (::statvfs(folder.c_str(), &disk) != 0) return "";
   const std::uint64_t free = disk.f_bavail * disk.f_frsize;
   if (free < kMin) {
-    return absl::StrCat("has only ", free >> 20,
-                        " MiB left: waiting until there are ", kMin >> 20,
-                        " MiB");
+    return absl::StrCat("has only ", free >> 20, " MiB left: waiting until ",
+                        kMin >> 20, " MiB are free");
   }
   if (!HasRestarted()) return "";
   // The node may have halted for a quota or a lack of inodes. The free bytes do
@@ -333,7 +333,8 @@ std::string WhyNoSpace(const std::string& folder) {
     if (file.ok() && ::fallocate(file.get(), 0, 0, kMin / kFiles) == 0)
       continue;
     if (errno != ENOSPC && errno != EDQUOT) break;
-    return "has too few inodes left, or a quota is used up: waiting for space";
+    return "has too few inodes left, or its quota is exceeded: waiting for "
+           "space";
   }
   return "";
 }
@@ -363,7 +364,7 @@ int Serve(const CommandLine& line, Opened opened) {
     const std::string path = absl::StrCat(line.data, "/", group);
     std::fprintf(stderr,
                  "wringerd: the cluster has lost writes that this node had "
-                 "executed. They are kept in %s/log.damaged and "
+                 "applied. They are kept in %s/log.damaged and "
                  "%s/data.damaged\n",
                  path.c_str(), path.c_str());
   }
@@ -438,12 +439,11 @@ int ExportNode(const CommandLine& line) {
   int result = 0;
   for (const auto& [id, group] : exported->groups) {
     if (group.incomplete) {
-      result = Complain(
-          kExitDiskFailed,
-          absl::StrCat("the log of group ", id.value(),
-                       " is damaged or lost: the file has only the data up to "
-                       "its entry ",
-                       group.upto.index.value()));
+      result = Complain(kExitDiskFailed,
+                        absl::StrCat("the log of group ", id.value(),
+                                     " is corrupt or missing: the exported "
+                                     "file has data only up to entry ",
+                                     group.upto.index.value()));
     }
     term += group.upto.term.value();
     entry += group.upto.index.value();
@@ -486,57 +486,54 @@ void AddRun(CLI::App* app, CommandLine* line) {
 }
 
 void AddFormat(CLI::App* app, CommandLine* line) {
-  app->add_option("--node", line->node, "Number of the node: 2 for n2")
+  app->add_option("--node", line->node, "Node number, such as 2 for n2")
       ->check(CLI::Range(1, 999));
   app->add_option("--config", line->config,
-                  "File with the options of the node, copied to node.toml");
+                  "Configuration file, which is copied to node.toml");
   app->add_option("--like", line->like,
-                  "Directory of another node of the cluster; without it, a new "
-                  "cluster begins");
-  app->add_flag("--lost", line->lost,
-                "The cluster has data already, and this node has none of it: "
-                "it votes only after it has caught up with the others. Implied "
-                "if the node of --like has served");
+                  "Directory of another node in the cluster (default: create a "
+                  "new cluster)");
+  app->add_flag(
+      "--lost", line->lost,
+      "Join a cluster that already has data: the node votes only after it has "
+      "caught up. Implied if the --like node has served clients");
 }
 
 void AddExport(CLI::App* app, CommandLine* line) {
-  app->add_option("--to", line->to, "The file to write; it must not exist")
+  app->add_option("--to", line->to, "Output file, which must not exist")
       ->required();
-  app->add_flag("--retire", line->retire,
-                "Accept that a node of a larger cluster never runs again");
+  app->add_flag(
+      "--retire", line->retire,
+      "Confirm that this node can never rejoin its multi-node cluster");
 }
 
 int Main(int argc, char** argv) {
   CLI::App app(
-      "One node of a wringer cluster, for Redis clients. It runs the "
-      "replication\nmodels raft and quorum: `replication.model` in the file of "
-      "--config "
-      "chooses.",
+      "A node of a Redis-compatible wringer cluster. Set `replication.model` "
+      "in the\n--config file to raft or quorum.",
       "wringerd");
   app.require_subcommand(1);
   app.set_version_flag("--version", std::string("wringerd ") + WR_VERSION);
   CommandLine line;
   line.words = argv;
-  CLI::App* const run = app.add_subcommand("run", "Runs a node");
+  CLI::App* const run = app.add_subcommand("run", "Run a node");
   CLI::App* const format =
-      app.add_subcommand("format", "Creates the directory of a new node");
+      app.add_subcommand("format", "Create the data directory for a new node");
   CLI::App* const show =
-      app.add_subcommand("show", "Says to which node a directory belongs");
+      app.add_subcommand("show", "Show which node a data directory belongs to");
   CLI::App* const exports = app.add_subcommand(
       "export",
-      "Writes the data of a stopped node as commands for redis-cli --pipe.\nA "
-      "node of a larger cluster cannot run again afterwards: export it only "
+      "Export a stopped node's data as commands for redis-cli --pipe.\nAn "
+      "exported node cannot rejoin a multi-node cluster, so export it only "
       "if\nmost of the other nodes have lost their disks");
   for (CLI::App* command : {run, format, show, exports}) {
-    command->add_option("--data", line.data, "The directory of the node")
+    command->add_option("--data", line.data, "Data directory of the node")
         ->required();
   }
   CLI::App* const hash = app.add_subcommand(
-      "hash",
-      "Prints the hash of the password on stdin, for node.toml or ACL SETUSER");
-  hash->add_option(
-      "--salt", line.salt,
-      "Derive the salt from this text; without it, the salt is random");
+      "hash", "Hash the password on stdin, for node.toml or ACL SETUSER");
+  hash->add_option("--salt", line.salt,
+                   "Derive the salt from this text (default: a random salt)");
   AddRun(run, &line);
   AddFormat(format, &line);
   AddExport(exports, &line);

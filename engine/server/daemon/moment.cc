@@ -155,7 +155,7 @@ absl::StatusOr<std::vector<GroupView>> ViewsOfOneMoment(
       return Open(replicas);
     }
     return absl::UnavailableError(
-        "it has not executed all answered writes yet: try again");
+        "the node has not applied all acknowledged writes yet: try again");
   }
   std::vector<GroupId> groups;
   for (const replica::Replica* replica : replicas) {
@@ -173,7 +173,7 @@ absl::StatusOr<std::vector<GroupView>> ViewsOfOneMoment(
     world->loop().Sleep(kPause);
   }
   return absl::UnavailableError(
-      "the groups could not be read at one moment: try again");
+      "could not take a consistent snapshot of all groups: try again");
 }
 
 }  // namespace wringer::daemon

@@ -31,65 +31,67 @@ const Table& ListenTable() {
   using S = Listening;
   static const Table kTable = settings::Section<S>(
       "Addresses of this node.",
-      {Value<TextCodec, &S::clients>("clients", "for Redis clients"),
+      {Value<TextCodec, &S::clients>("clients", "address for Redis clients"),
        Value<TextCodec, &S::metrics>(
-           "metrics", "HTTP, for /metrics and /health; \"\" turns it off")});
+           "metrics",
+           "HTTP address for /metrics and /health; \"\" turns it off")});
   return kTable;
 }
 
 const Table& TlsTable() {
   using S = TlsFiles;
   static const Table kTable = settings::Section<S>(
-      "Encrypted connections of clients and between nodes.",
+      "TLS for client and peer connections.",
       {Value<TextCodec, &S::certificate>("certificate",
                                          "PEM file with the certificate of "
                                          "this node; \"\" turns TLS off"),
        Value<TextCodec, &S::key>("key", "PEM file with its private key"),
        Value<TextCodec, &S::authority>(
            "authority",
-           "PEM file with the certificate that has signed those of all "
-           "nodes; needed between nodes")});
+           "PEM file with the CA certificate that signed all node "
+           "certificates; required for TLS between nodes")});
   return kTable;
 }
 
 const Table& NodeTable() {
   using S = NodeFile;
   static const Table kTable = settings::Section<S>(
-      "A real node.",
+      "Settings of a wringerd node.",
       {Value<TextCodec, &S::log>("log",
                                  "info, or components to log in detail, "
                                  "such as replication,disk"),
        Value<TextCodec, &S::members>(
            "members",
-           "all nodes with their addresses for each other, such as "
+           "all nodes and their peer addresses, such as "
            "n1=127.0.0.1:7379 n2=127.0.0.1:7380; \"\" for a single node"),
        Value<TextCodec, &S::split_at>(
            "split_at",
            "divides the keys among several groups, each with its own log: "
-           "\"m t\" makes three; equal on all nodes, and never changed"),
+           "\"m t\" creates three; must be the same on all nodes, and cannot "
+           "be changed"),
        Value<TextCodec, &S::announce>(
            "announce",
-           "the addresses of all nodes for clients, which CLUSTER SLOTS "
-           "shows, such as n1=127.0.0.1:6379 n2=127.0.0.1:6380"),
+           "client addresses of all nodes, as reported by CLUSTER SLOTS, such "
+           "as n1=127.0.0.1:6379 n2=127.0.0.1:6380"),
        Value<FlagCodec, &S::redirect>(
            "redirect",
-           "sends clients to the leader by -MOVED, as Redis Cluster does; "
+           "redirect clients to the leader with -MOVED, as Redis Cluster does; "
            "only for clients in cluster mode"),
        Value<TextCodec, &S::password>(
            "password",
-           "for Redis clients, or its hash from `wringerd hash`; required if "
+           "password for Redis clients, or its hash from `wringerd hash`; "
+           "required if "
            "other machines can reach listen.clients"),
        Value<TextCodec, &S::users>(
            "users",
-           "more users, each as name:RIGHT:password, with read, write or "
+           "additional users, each as name:RIGHT:password, with read, write or "
            "admin; "
            "write(orders:,stock:) allows only keys with these prefixes"),
        Value<Count32, &S::format>(
            "format",
-           "the newest format of the log that this "
-           "node may use; 0: all that "
-           "it knows. Set the current one before an upgrade to allow a "
-           "rollback to the former version"),
+           "newest log format that this node may use; 0: the newest that it "
+           "supports. Set it to the current format before an upgrade to allow "
+           "a rollback"),
        SubTable<&S::listen>("listen", ListenTable),
        SubTable<&S::tls>("tls", TlsTable),
        SubTable<&S::storage>("storage", settings::StorageTable),
@@ -188,16 +190,16 @@ void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
   }
   if (!file.users.empty() && file.password.empty()) {
     diagnostics->Error("password",
-                       "`users` needs a password: without one, every client "
-                       "may do everything",
-                       "set `password`, which is that of the user default");
+                       "`users` requires a password: without one, every client "
+                       "has full access",
+                       "set `password`, the password of the default user");
   }
   if (!file.tls.certificate.empty() && file.tls.key.empty()) {
-    diagnostics->Error("tls.key", "a certificate needs its private key",
-                       "name the PEM file");
+    diagnostics->Error("tls.key", "tls.certificate requires tls.key",
+                       "set it to the PEM file with the private key");
   }
   if (file.wal.sync == wal::SyncPolicy::kInterval) {
-    diagnostics->Error("wal.sync", "real nodes do not sync by the clock",
+    diagnostics->Error("wal.sync", "real nodes do not support periodic syncs",
                        "use \"group\", \"every\" or \"none\"");
   }
   // Without a failure detector, a node cannot know which nodes are reachable.
@@ -250,10 +252,8 @@ std::string NodeFile::model() const {
 
 std::string NodeFileText(const NodeFile& file) {
   std::string text =
-      "# Settings of this node, read when it starts. After SIGHUP it also "
-      "takes\n"
-      "# over changes of log, members, announce, password and\n"
-      "# users.\n";
+      "# Settings of this node, read at startup. SIGHUP reloads log, members,\n"
+      "# announce, password and users.\n";
   Explain(file, NodeTable(), &file, "", &text);
   return text;
 }
@@ -291,14 +291,14 @@ absl::StatusOr<gateway::Users> ReadUsers(const std::string& text,
         !ReadRights(parts.second, &user)) {
       // The message must not show passwords.
       return absl::InvalidArgumentError(absl::StrCat(
-          "users: word ", users.size(),
-          " is no valid user: write name:read:password, name:write:password or "
-          "name:admin:password, with the prefixes of the allowed keys if there "
-          "are others: name:write(orders:,stock:):password"));
+          "users: entry ", users.size(),
+          " is invalid: use name:read:password, name:write:password or "
+          "name:admin:password, optionally with the allowed key prefixes: "
+          "name:write(orders:,stock:):password"));
     }
     if (users.emplace(std::string(name), std::move(user)).second) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
-        "users: ", name, " is named twice: give each user one word"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("users: duplicate user ", name, ": list each user once"));
   }
   return users;
 }

@@ -39,7 +39,7 @@ constexpr Nanos kDiskHangsAfter = 10 * kSecond;
 constexpr std::uint64_t kStampEverySeconds = 10;
 constexpr std::int64_t kDaySeconds = 24 * 3600;
 constexpr std::int64_t kCertificateWarningDays = 30;
-constexpr char kRecovers[] = "copies lost data from the others";
+constexpr char kRecovers[] = "is recovering lost data from its peers";
 
 // The first operation id. It is random because a counter in the directory could
 // repeat after a restore from a backup. If two starts use 2^36 ids each, their
@@ -133,7 +133,7 @@ absl::StatusOr<posix::NetworkOptions> Process::NetworkOptionsOf() const {
     return absl::InvalidArgumentError(absl::StrCat(
         "members has ", NodeName(self_), "=", network.listen,
         ", which other machines can reach: set tls.certificate, tls.key and "
-        "tls.authority, or use addresses of this machine, 127.0.0.1"));
+        "tls.authority, or use 127.0.0.1"));
   }
   for (const auto& [node, peer] : members_) {
     if (node != self_) network.peers.emplace(node, peer);
@@ -364,7 +364,7 @@ absl::Status Process::Reload() {
   WR_ASSIGN_OR_RETURN(auto announced, ReadMembers("announce", file.announce));
   if (members.at(self_) != members_.at(self_)) {
     return absl::InvalidArgumentError(
-        "members gives this node another address: restart it to apply that");
+        "`members` changes this node's address, which requires a restart");
   }
   NodeFile logins = file;  // only a restart removes the password
   if (file.password.empty()) logins.password = options_.password;
@@ -388,7 +388,7 @@ absl::Status Process::Reload() {
   const std::vector<std::string> left = Differences(options_, file);
   world_->log().Say("node.reload",
                     left.empty() ? "done"
-                                 : absl::StrCat("only a restart applies ",
+                                 : absl::StrCat("restart required to apply ",
                                                 absl::StrJoin(left, ", ")));
   return absl::OkStatus();
 }
@@ -406,14 +406,15 @@ void Process::TakeMembers(Members members) {
 
 std::string Process::ChangeMembers(std::vector<NodeId> voters,
                                    std::vector<NodeId> learners) {
-  if (!HasLeader()) return "has fixed members: only model raft changes them";
+  if (!HasLeader())
+    return "has fixed members: membership changes require the raft model";
   if (options_.replication.raft.witness)
     return "has a witness, so its members are fixed";
   for (const std::vector<NodeId>* nodes : {&voters, &learners}) {
     for (const NodeId node : *nodes) {
       if (members_.contains(node)) continue;
       return absl::StrCat(
-          "has no address of ", NodeName(node),
+          "has no address for ", NodeName(node),
           ": add it to `members` in node.toml, and send SIGHUP");
     }
   }
@@ -444,23 +445,23 @@ std::string Process::Order(
 }
 
 std::string Process::BackUp(Slice after) {
-  if (!Leads()) return "does not lead";
-  if (backs_up_) return "writes a backup already";
+  if (!Leads()) return "is not the leader";
+  if (backs_up_) return "is already writing a backup";
   BackupPlace begin{.cluster = folder_->identity().cluster};
   if (!after.empty()) {
     const std::optional<BackupPlace> place = ReadPlace(after);
     if (!place || place->cluster != begin.cluster) {
-      return "belongs to another cluster than that backup";
+      return "belongs to a different cluster than that backup";
     }
     // Refuse if this directory was restored after the earlier backup: its log
     // may have different entries at the same indexes.
     if (place->unix_ms != 0 && folder_->FirstStartMs() > place->unix_ms) {
-      return "got its directory after that backup was written";
+      return "was created or restored after that backup was written";
     }
     // After a power loss, other entries may have the indexes of lost ones.
     if (!wal::SyncsBeforeAck(options_.wal)) {
-      return "answers before it syncs (wal.sync), so its log may not continue "
-             "that backup";
+      return "acknowledges writes before it syncs (wal.sync), so its log may "
+             "not continue that backup";
     }
     begin = *place;
   }
@@ -515,8 +516,8 @@ void Process::OnWebRequest(Slice from) {
   world_->log().Say(
       "client.refused",
       absl::StrCat(from,
-                   " sent an HTTP request to the port for Redis clients: "
-                   "a web page may have tried to give commands"));
+                   " sent an HTTP request to the Redis port: possible "
+                   "cross-protocol attack from a web page"));
 }
 
 // ---- events of the replica ----
@@ -570,9 +571,8 @@ void Process::WatchSpace() {
   world_->log().Say(
       full ? "disk.full" : "disk.space",
       absl::StrCat(free >> 20, " MiB are left for ", folder_->path(),
-                   full ? absl::StrCat(": writes are refused until there "
-                                       "are ",
-                                       least >> 20, " MiB")
+                   full ? absl::StrCat(": writes are refused until ",
+                                       least >> 20, " MiB are free")
                         : ": writes are accepted again"));
 }
 
@@ -613,8 +613,8 @@ void Process::OnServing(const replica::ReplicaView& view) {
   if (!folder_->copied() || members_.size() == 1) return;
   world_->log().Say(
       "node.restored",
-      "the files of this node were copied from elsewhere, and may be old: the "
-      "node gets what it lacks from the others before it votes");
+      "this node's files were copied from elsewhere and may be stale: the node "
+      "catches up with its peers before it votes");
 }
 
 void Process::OnRole(const replica::RoleChanged& change) {
@@ -637,17 +637,17 @@ void Process::OnNoMember(NodeId by, bool certain) {
   if (!certain) {
     world_->log().Say(
         "node.refused",
-        absl::StrCat("this node is no member, says ", NodeName(by),
-                     ": it was removed, or `members` in node.toml of the "
-                     "others lacks it"));
+        absl::StrCat("this node is not a member, according to ", NodeName(by),
+                     ": it was removed, or is missing from `members` in the "
+                     "other nodes' node.toml"));
     return End(kExitNotNow);
   }
   // Without the file, the next start would learn the same from the members.
   CreateMark(folder_->path(), "removed").IgnoreError();
   world_->log().Say(
       "node.removed",
-      absl::StrCat("this node was removed from its cluster, says ",
-                   NodeName(by), ". It ends; delete its directory"));
+      absl::StrCat("this node was removed from its cluster, according to ",
+                   NodeName(by), ". Shutting down; delete its directory"));
   End(kExitNotOurs);
 }
 
@@ -668,7 +668,7 @@ Problem Process::OwnProblem() const {
 }
 
 std::string Process::WhyNotHealthy() const {
-  if (HasMark(folder_->path(), "importing")) return "imports a backup";
+  if (HasMark(folder_->path(), "importing")) return "is importing a backup";
   if (std::string why = WhyNotServing(); !why.empty()) return why;
   if (Recovers()) return kRecovers;
   const Problem problem = monitor_->problem();
@@ -725,15 +725,14 @@ bool Process::Recovers() const {
 std::string Process::WhyNoLeader(const replication::Status& status) const {
   if (!status.forgot) return "no leader";
   if (members_.size() == 1) {
-    return "no leader; the log of this node is damaged or lost. Use another "
+    return "no leader; this node's log is corrupt or missing. Use another "
            "copy of its directory, or save what is left with `wringerd export`";
   }
   return folder_->copied()
              ? "no leader; this node was restored from a copy, which may be "
-               "old, so it needs the other nodes: start all of them. "
-               "If `members` names a node that was removed or never got a "
-               "vote, "
-               "delete it there"
+               "stale, so it needs the other nodes: start all of them. "
+               "If `members` names a node that was removed or never became a "
+               "voter, remove it from the list"
              : "no leader; this node has lost data and needs the others";
 }
 
@@ -743,8 +742,8 @@ std::string Process::WhyBehind(const replica::Replica& replica) const {
   const Nanos stuck =
       world_->loop().Monotonic() - progress_.at(replica.group()).at;
   if (commit <= applied || stuck < kStuckAfter) return "";
-  return absl::StrCat("has executed nothing for ", stuck / kSecond, " s, and ",
-                      commit - applied, " entries wait");
+  return absl::StrCat("has applied nothing for ", stuck / kSecond,
+                      " s; pending entries: ", commit - applied);
 }
 
 // ---- information for clients and monitoring ----
@@ -753,7 +752,7 @@ Page Process::PageOf(Slice path) const {
   if (path == "/metrics") return {.status = 200, .text = Metrics()};
   if (path != "/health") {
     return {.status = 404,
-            .text = "not found; this server has /metrics and /health\n"};
+            .text = "not found; this server provides /metrics and /health\n"};
   }
   const std::string problem = WhyNotHealthy();
   Page page{.status = problem.empty() ? 200 : 503,
@@ -762,7 +761,7 @@ Page Process::PageOf(Slice path) const {
     if (replica->status() == nullptr) continue;
     const GroupHealth health = monitor_->HealthOf(*replica);
     absl::StrAppend(&page.text, "group ", replica->group().value(),
-                    " survives ", Counted(health.tolerance, "more failure"));
+                    " tolerates ", Counted(health.tolerance, "more failure"));
     for (const auto& [node, why] : health.problems) {
       absl::StrAppend(&page.text, "; ", NodeName(node), " ", TextOf(why));
     }

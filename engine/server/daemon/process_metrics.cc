@@ -38,20 +38,20 @@ void AddMembers(const replication::Status& status, Slice group,
 }
 
 void AddRequests(const gateway::GatewayStats& stats, MetricsText& text) {
-  text.Counter("requests_total", "Commands of clients").Add(stats.commands);
+  text.Counter("requests_total", "Client commands").Add(stats.commands);
   text.Counter("requests_failed_total", "Commands that were not executed")
       .Add(stats.failed);
   text.Counter("requests_unknown_total",
                "Commands that may have taken effect, without a response")
       .Add(stats.unknown);
-  text.Counter("commands_total", "Commands of clients, by name");
+  text.Counter("commands_total", "Client commands, by name");
   for (const resp::CommandInfo& command : resp::AllCommands()) {
     const std::uint64_t count = stats.by_command[std::size_t(command.id)];
     if (count == 0) continue;
     text.Add(absl::StrCat("command=\"", command.name, "\""), count);
   }
   text.Durations("request_duration_seconds",
-                 "From the start of a command on keys to its reply");
+                 "Latency of commands that access keys");
   using gateway::Work;
   for (const auto& [work, name] :
        {std::pair(Work::kRead, "read"), std::pair(Work::kWrite, "write"),
@@ -210,7 +210,8 @@ void Process::AddReplica(MetricsText& text) const {
           "serving",
           "1 if clients can use this node; disk_full may still refuse writes")
       .Add(kGroup, WhyNotServing().empty() ? 1 : 0);
-  text.Gauge("recovering", "1 while this node copies lost data from the others")
+  text.Gauge("recovering",
+             "1 while this node is recovering lost data from its peers")
       .Add(kGroup, Recovers() ? 1 : 0);
   if (HasLeader()) {
     gauge("role", "1 if this node leads the group",
@@ -218,22 +219,22 @@ void Process::AddReplica(MetricsText& text) const {
             text.Add(absl::StrCat(group, ",role=\"leader\""),
                      replica.leads() ? 1 : 0);
           });
-    gauge("leader", "Number of the node that leads; 0: none is known",
+    gauge("leader", "Node number of the leader; 0 if unknown",
           [&](const replica::Replica& replica, Slice group) {
             text.Add(group, replica.status()->leader.value());
           });
   }
-  text.Gauge("peer_up", "1 if this node is connected to the other");
+  text.Gauge("peer_up", "1 if this node is connected to the peer");
   for (const auto& [node, address] : members_) {
     if (node == self_) continue;
     text.Add(NodeLabel(node), world_->network().connected(node) ? 1 : 0);
   }
-  gauge("voters", "Nodes that vote",
+  gauge("voters", "Number of voters",
         [&](const replica::Replica& replica, Slice group) {
           text.Add(group, replica.status()->voters.size());
         });
   if (HasLeader()) {
-    gauge("term", "Number of the latest election",
+    gauge("term", "Current Raft term",
           [&](const replica::Replica& replica, Slice group) {
             text.Add(group, replica.status()->term.value());
           });
@@ -247,19 +248,20 @@ void Process::AddReplica(MetricsText& text) const {
       .Add(kGroup, folder_->copied() && members_.size() > 1 ? 1 : 0);
   AddOverload(*node_, text);
   if (!replica_->capabilities().has_log) return;
-  gauge("log_index", "Last entry of the log",
+  gauge("log_index", "Index of the last log entry",
         [&](const replica::Replica& replica, Slice group) {
           text.Add(group, replica.log().last().index.value());
         });
-  gauge("durable_index", "Last entry of the log that is on disk",
+  gauge("durable_index", "Index of the last durable log entry",
         [&](const replica::Replica& replica, Slice group) {
           text.Add(group, replica.log().durable().log.index.value());
         });
-  gauge("applied_index", "Last entry of the log that was executed",
+  gauge("applied_index", "Index of the last applied log entry",
         [&](const replica::Replica& replica, Slice group) {
           text.Add(group, replica.applied().index.value());
         });
-  gauge("format", "Format of the log: a later one needs a newer program",
+  gauge("format",
+        "Log format version; a higher version requires a newer wringerd",
         [&](const replica::Replica& replica, Slice group) {
           text.Add(group, replica.format());
         });
@@ -268,19 +270,18 @@ void Process::AddReplica(MetricsText& text) const {
 void Process::AddHealth(MetricsText& text) const {
   text.Gauge("healthy", "1 if /health is ok")
       .Add(WhyNotHealthy().empty() ? 1 : 0);
-  text.Gauge("disk_hangs", "1 if a sync of this node has not returned for 10 s")
+  text.Gauge("disk_hangs", "1 if a sync on this node has been stalled for 10 s")
       .Add(OwnProblem() == Problem::kDiskHangs ? 1 : 0);
   std::map<std::string, GroupHealth> groups;  // by label
   for (const auto& replica : node_->replicas()) {
     if (replica->status() == nullptr) continue;
     groups[LabelOf(*replica)] = monitor_->HealthOf(*replica);
   }
-  text.Gauge(
-      "failure_tolerance",
-      "How many more nodes may fail, as the leader of the group sees it");
+  text.Gauge("failure_tolerance",
+             "Number of further node failures that the group can tolerate, "
+             "according to its leader");
   for (const auto& [group, health] : groups) text.Add(group, health.tolerance);
-  text.Gauge("member_problem",
-             "1 for each member on which the group cannot count");
+  text.Gauge("member_problem", "1 for each unhealthy member of the group");
   for (const auto& [group, health] : groups) {
     for (const auto& [node, problem] : health.problems) {
       text.Add(absl::StrCat(group, ",", NodeLabel(node), ",problem=\"",
@@ -289,7 +290,7 @@ void Process::AddHealth(MetricsText& text) const {
     }
   }
   text.Counter("peer_messages_refused_total",
-               "Messages of nodes that are no members")
+               "Messages rejected because the sender is not a member")
       .Add(monitor_->gate().refused());
 }
 
@@ -317,46 +318,48 @@ std::string Process::Metrics() const {
   text.Gauge("folder_first_start_milliseconds",
              "Unix time of the first start with this copy of the directory")
       .Add(std::uint64_t(folder_->FirstStartMs()));
-  text.Gauge("uptime_seconds", "Since the start of the process")
+  text.Gauge("uptime_seconds", "Time since the process started")
       .Add(std::uint64_t(uptime() / kSecond));
   if (tls_ != nullptr) {
     text.Gauge("certificate_expiry_seconds",
                "Unix time at which the certificate of this node expires")
         .Add(std::uint64_t(tls_->Expiry()));
   }
-  text.Gauge("connections", "Clients that are connected").Add(clients_->size());
-  text.Counter("connections_total", "Clients that have connected")
+  text.Gauge("connections", "Open client connections").Add(clients_->size());
+  text.Counter("connections_total", "Accepted client connections")
       .Add(gateway_->stats.connections);
-  text.Counter("clients_turned_away_total", "Clients above the limit")
+  text.Counter("clients_turned_away_total",
+               "Client connections rejected at the connection limit")
       .Add(clients_->turned_away());
   text.Counter("clients_closed_total", "Clients that were disconnected")
       .Add("reason=\"slow\"", clients_->closed_slow())
       .Add("reason=\"memory\"", clients_->closed_large());
-  text.Gauge("clients_held_bytes", "Commands and replies of clients in memory")
+  text.Gauge("clients_held_bytes", "Memory used by client commands and replies")
       .Add(clients_->held_bytes());
   AddRequests(gateway_->stats, text);
-  text.Counter("auth_failures_total", "Logins that were refused")
+  text.Counter("auth_failures_total", "Failed authentication attempts")
       .Add(gateway_->denials.logins);
   text.Gauge("users_version",
-             "Version of the list of users; 0: those of node.toml")
+             "Version of the user list; 0 if it comes from node.toml")
       .Add(UsersVersion());
   const posix::DiskStats& disk = world_->disk_pool().stats;
-  text.Gauge("disk_free_bytes", "Space that is left on the disk")
-      .Add(env_.files->FreeBytes());
+  text.Gauge("disk_free_bytes", "Free disk space").Add(env_.files->FreeBytes());
   text.Gauge("disk_full", "1 if this disk has too little space for writes")
       .Add(disk_full_ ? 1 : 0);
-  text.Gauge("disk_jobs", "Calls that wait for the disk")
+  text.Gauge("disk_jobs", "Pending disk operations")
       .Add(world_->disk_pool().waiting());
-  text.Counter("disk_syncs_total", "Syncs of files").Add(disk.syncs.total());
-  text.Durations("disk_sync_duration_seconds", "How long the syncs took")
+  text.Counter("disk_syncs_total", "File syncs").Add(disk.syncs.total());
+  text.Durations("disk_sync_duration_seconds", "Duration of file syncs")
       .Add("", disk.syncs);
   text.Counter("disk_written_bytes_total", "Bytes written to files")
       .Add(disk.bytes_written);
   const posix::LoopStats& loop = world_->loop().stats();
-  text.Counter("loop_turns_total", "Turns of the event loop").Add(loop.turns);
-  text.Counter("loop_slow_turns_total", "Turns that took more than 10 ms")
+  text.Counter("loop_turns_total", "Event loop iterations").Add(loop.turns);
+  text.Counter("loop_slow_turns_total",
+               "Event loop iterations that took more than 10 ms")
       .Add(loop.slow_turns);
-  text.Gauge("loop_longest_turn_microseconds", "The longest turn so far")
+  text.Gauge("loop_longest_turn_microseconds",
+             "Longest event loop iteration so far")
       .Add(std::uint64_t(loop.longest_turn / kMicrosecond));
   return text.text();
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/counted.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
 #include "engine/posix/socket.h"
@@ -28,15 +29,15 @@ absl::Status CheckModel(const NodeFile& file, const Identity& identity) {
   return Invalid(
       "replication.model", file.model(),
       absl::StrCat("this directory was created for the model \"",
-                   identity.model, "\": write that, or create a new node"));
+                   identity.model, "\": use that model, or create a new node"));
 }
 
 absl::Status SetQuorum(const NodeFile& file, replica::ReplicaOptions* options) {
   const std::vector<NodeId>& members = options->replication.members;
   if (file.replication.quorum.n > members.size()) {
-    return Invalid("replication.quorum.n",
-                   absl::StrCat(file.replication.quorum.n),
-                   absl::StrCat("there are only ", members.size(), " nodes"));
+    return Invalid(
+        "replication.quorum.n", absl::StrCat(file.replication.quorum.n),
+        absl::StrCat("the cluster has only ", Counted(members.size(), "node")));
   }
   options->detector = file.replication.detector;
   options->detector.self = options->replication.self;
@@ -71,7 +72,7 @@ absl::StatusOr<Members> ReadMembers(Slice option, const std::string& text) {
                        IsReplica(NodeId(number)) && !parts.second.empty();
     if (!valid) {
       return Invalid(option, text,
-                     "write nodes and addresses, such as n1=127.0.0.1:7379 "
+                     "list nodes and addresses, such as n1=127.0.0.1:7379 "
                      "n2=127.0.0.1:7380");
     }
     const absl::Status address = posix::CheckAddress(parts.second);

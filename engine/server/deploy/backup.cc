@@ -29,7 +29,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr char kWriteWhole[] =
-    "write a whole backup: name only the new directory";
+    "create a full backup: specify only the new directory";
 
 // The format of an incremental backup as a node writes it.
 constexpr std::uint64_t kLacksDeletions = 2;
@@ -79,7 +79,7 @@ absl::StatusOr<Manifest> ReadManifest(const std::string& folder,
   if (manifest.format >= 1 && manifest.format <= newest) return manifest;
   if (manifest.format == kLacksDeletions) {
     return absl::FailedPreconditionError(
-        folder + " is incomplete: it lacks the deletions");
+        folder + " is incomplete: the deletions are missing");
   }
   return absl::FailedPreconditionError(
       absl::StrCat(folder, "/backup.toml has format ", manifest.format,
@@ -103,12 +103,11 @@ absl::Status CheckFile(const std::string& file, std::uint64_t bytes,
                        std::uint64_t crc32c) {
   const Manifest found = Measure(file);
   if (found.bytes != bytes) {
-    return absl::DataLossError(absl::StrCat(file, " is damaged: it has ",
-                                            found.bytes, " bytes, and ", bytes,
-                                            " were written"));
+    return absl::DataLossError(absl::StrCat(
+        file, " is corrupt: it has ", found.bytes, " bytes, expected ", bytes));
   }
   if (found.crc32c == crc32c) return absl::OkStatus();
-  return absl::DataLossError(file + " is damaged: its checksum is wrong");
+  return absl::DataLossError(file + " is corrupt: checksum mismatch");
 }
 
 absl::Status CheckData(const std::string& file, const Manifest& manifest) {
@@ -228,7 +227,7 @@ bool ComplainAboutInside(const Request& request) {
   };
   for (const std::string& backup : request.backups) {
     if (!whole(backup).starts_with(whole(request.spec.folder))) continue;
-    request.Complain(backup + " is inside the directory of the cluster",
+    request.Complain(backup + " is inside the cluster's directory",
                      "keep backups outside " + request.spec.folder);
     return true;
   }
@@ -267,16 +266,16 @@ Outcome BackUp(const Request& request) {
   const std::string& folder = request.backups.front();
   std::error_code error;
   if (fs::exists(folder, error)) {
-    return request.Refuse(folder + " exists already", "name a new directory");
+    return request.Refuse(folder + " already exists", "use a new directory");
   }
   std::vector<std::string> after;
   if (request.backups.size() > 1) {
     const absl::StatusOr<Manifest> earlier = ReadManifest(request.backups[1]);
     if (!earlier.ok() || !earlier->keys_bytes ||
         !CheckKeys(request.backups[1], *earlier).ok()) {
-      return request.Refuse(absl::StrCat(request.backups[1],
-                                         " is no backup that can be continued"),
-                            kWriteWhole);
+      return request.Refuse(
+          request.backups[1] + " cannot be the base of an incremental backup",
+          kWriteWhole);
     }
     after = {earlier->place};
   }
@@ -291,13 +290,13 @@ Outcome BackUp(const Request& request) {
   };
   if (!WaitUntil(WithElections(request, kElectionSeconds), has_leader)) {
     return request.Refuse(
-        "there is no leader that could write a backup",
+        "no leader is available to write the backup",
         absl::StrCat("see ", request.CommandFor("status"),
-                     "; clusters of the model \"quorum\" have none"));
+                     "; clusters with model \"quorum\" have no leader"));
   }
   if (!after.empty() && MayBeRolledBack(states, after.front())) {
     return request.Refuse(
-        "most nodes are down, or got their directory after that backup",
+        "most nodes are down, or were created or restored after that backup",
         kWriteWhole);
   }
   const DeployedNode& node = request.deployment.nodes[leader];
@@ -307,8 +306,8 @@ Outcome BackUp(const Request& request) {
     return request.Refuse(done.message(), kWriteWhole);
   }
   if (!done.ok()) {
-    return request.Fail(absl::UnavailableError(
-        absl::StrCat(node.name, " wrote no backup: ", done.message())));
+    return request.Fail(absl::UnavailableError(absl::StrCat(
+        node.name, " failed to write the backup: ", done.message())));
   }
   // Writing may have taken hours. If another program has created the directory
   // in that time, its files must not be overwritten or removed below.
@@ -316,8 +315,8 @@ Outcome BackUp(const Request& request) {
     request.deployment.Do(node, "fetched").IgnoreError();
     return request.Refuse(
         absl::StrCat("cannot create ", folder, ": ",
-                     error ? error.message() : "it exists now"),
-        "name another directory");
+                     error ? error.message() : "it already exists"),
+        "specify another directory");
   }
   done = Take(request.deployment, node, folder);
   request.deployment.Do(node, "fetched").IgnoreError();  // only frees space
@@ -344,16 +343,16 @@ std::optional<std::vector<Commands>> ReadBackups(const Request& request) {
     const absl::StatusOr<Manifest> manifest = ReadManifest(folder);
     if (!manifest.ok()) {
       request.Complain(manifest.status().message(),
-                       absl::StrCat("name a directory that `", request.program,
-                                    " deploy backup` has written"));
+                       absl::StrCat("specify a directory created by `",
+                                    request.program, " deploy backup`"));
       return {};
     }
     if (manifest->after != place) {
-      request.Complain(
-          absl::StrCat(folder, manifest->after.empty()
-                                   ? " is a whole backup"
-                                   : " has only changes since another backup"),
-          "name a whole backup, and then those that continue it, in order");
+      request.Complain(absl::StrCat(folder, manifest->after.empty()
+                                                ? " is a full backup"
+                                                : " is an incremental backup"),
+                       "specify a full backup, followed by its incremental "
+                       "backups in order");
       return {};
     }
     place = manifest->place;
@@ -380,11 +379,11 @@ Outcome Restore(const Request& request) {
     const std::string& name = deployment.nodes[i].name;
     if (!state.unreachable.empty()) {
       return request.Refuse(absl::StrCat(name, ": ", state.unreachable),
-                            "every machine is needed for this");
+                            "all machines must be reachable");
     }
     if (state.pid == 0) continue;
     return request.Refuse(
-        absl::StrCat(name, " runs, and its data would be replaced"),
+        absl::StrCat(name, " is running, and its data would be replaced"),
         absl::StrCat("stop the cluster first: ", request.CommandFor("down")));
   }
   return BeginWith(request, *files, "before-restore");

@@ -40,7 +40,7 @@ absl::Status OpenSsl(const std::string& folder, Slice words) {
   const absl::StatusOr<std::string> why =
       posix::ReadFile(folder + "/openssl.log");
   return absl::FailedPreconditionError(
-      absl::StrCat("openssl made no certificate in ", folder, ": ",
+      absl::StrCat("openssl failed to create a certificate in ", folder, ": ",
                    why.ok() ? *why : "is it installed?"));
 }
 

@@ -86,7 +86,7 @@ class Changer {
           std::find_if(states_.begin(), states_.end(),
                        [](const NodeState& one) { return one.pid != 0; });
       if (like == states_.end()) {
-        return absl::UnavailableError("no node of the cluster runs");
+        return absl::UnavailableError("no node is running");
       }
       WR_RETURN_IF_ERROR(
           PrepareFolder(deployment_, *joining_, state,
@@ -125,10 +125,10 @@ class Changer {
         });
     if (ended) {
       return absl::UnavailableError(absl::StrCat(
-          joining_->name, " has ended: ", WhyItEnded(deployment_, *joining_)));
+          joining_->name, " exited: ", WhyItEnded(deployment_, *joining_)));
     }
-    if (!copied) return Stuck("has not copied the data", *joining_);
-    request_.say(absl::StrCat("  ", joining_->name, " has the data\n"));
+    if (!copied) return Stuck("the data has not been copied yet", *joining_);
+    request_.say(absl::StrCat("  ", joining_->name, " has caught up\n"));
     return absl::OkStatus();
   }
 
@@ -170,10 +170,10 @@ class Changer {
           return leader.AppliedIn(group) >= place.index;
         });
     if (!changed) {
-      return Stuck("is not settled yet",
+      return Stuck("it has not been committed yet",
                    joining_ != nullptr ? *joining_ : *leaving_);
     }
-    if (!repeated) request_.say(absl::StrCat("  ", voters, " vote\n"));
+    if (!repeated) request_.say(absl::StrCat("  voters: ", voters, "\n"));
     return absl::OkStatus();
   }
 
@@ -206,14 +206,12 @@ class Changer {
     const std::string away = deployment_.Look(place).unreachable;
     if (!away.empty()) {
       request_.say(absl::StrCat("  ", leaving_->name,
-                                " is removed, and was not stopped: ", away,
-                                "\n"));
+                                " removed, but not stopped: ", away, "\n"));
       return absl::OkStatus();
     }
     WR_RETURN_IF_ERROR(Stop(deployment_, *leaving_));
-    request_.say(absl::StrCat("  ", leaving_->name,
-                              " is removed; its directory ", leaving_->folder,
-                              " is not used any more\n"));
+    request_.say(absl::StrCat("  ", leaving_->name, " removed; its directory ",
+                              leaving_->folder, " is no longer used\n"));
     return absl::OkStatus();
   }
 
@@ -229,7 +227,7 @@ class Changer {
 
   absl::Status Stuck(Slice what, const DeployedNode& node) const {
     return absl::UnavailableError(absl::StrCat(
-        "the change of ", node.name, " ", what,
+        "the membership change for ", node.name, " is incomplete: ", what,
         reply_.empty() || reply_ == "+OK" ? "" : absl::StrCat(": ", reply_)));
   }
 
@@ -266,9 +264,9 @@ std::optional<Refusal> CheckLeader(const Request& request) {
     return {};
   }
   return Refusal{
-      absl::StrCat("the cluster has no leader, which must agree to the change",
+      absl::StrCat("the cluster has no leader to commit the change",
                    down.empty() ? "" : "; down: ", absl::StrJoin(down, ", ")),
-      absl::StrCat("start what is down: ", request.CommandFor("up"))};
+      absl::StrCat("start the stopped nodes: ", request.CommandFor("up"))};
 }
 
 // Checks that the running voters, counting the new node, are a majority of the
@@ -295,10 +293,11 @@ std::optional<Refusal> CheckMajority(const Request& request,
   }
   if (down.size() <= Spare(request, voters)) return {};
   return Refusal{
-      absl::StrCat("after that, only ", voters - down.size(), " of ", voters,
-                   " nodes would serve, which is no majority; down: ",
+      absl::StrCat("after the change, only ", voters - down.size(), " of ",
+                   voters,
+                   " nodes would be serving, which is not a majority; down: ",
                    absl::StrJoin(down, ", ")),
-      "start what is down, with `up`, or replace it first"};
+      "start the stopped nodes with `up`, or replace them first"};
 }
 
 void ShowChange(const Request& request, const Deployment& after) {
@@ -319,8 +318,7 @@ void ShowChange(const Request& request, const Deployment& after) {
   }
   const std::size_t spare = Spare(request, voters);
   request.say(absl::StrCat(request.name, "   then ", Counted(voters, "node"),
-                           "   survives the failure of ",
-                           spare == 0 ? "no node" : Counted(spare, "node"),
+                           "   tolerates ", Counted(spare, "node failure"),
                            "\n", text));
 }
 
@@ -347,7 +345,7 @@ Outcome ChangeNodes(const Request& request) {
     return request.Refuse(
         absl::StrCat("model \"",
                      request.deployment.nodes.front().options.model(),
-                     "\" cannot add, replace or remove nodes while it runs"),
+                     "\" cannot add, replace or remove nodes while running"),
         absl::StrCat(
             "for a node that has lost its data, delete its directory: `",
             request.CommandFor("up"),

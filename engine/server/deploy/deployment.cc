@@ -26,7 +26,7 @@ void CheckQuorum(const DeployedNode& node,
            ? absl::StrCat("set replication.quorum.n = ", before.n)
            : absl::StrCat(
                  "set replication.quorum.r = ", least_r,
-                 ". Lower it only after all keys were written again")});
+                 ". Lower it only after all keys have been rewritten")});
 }
 
 void CheckFolder(const DeployedNode& node, const NodeState& state,
@@ -35,7 +35,7 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
   if (state.name != node.name) {
     refusals->push_back({absl::StrCat(node.folder, " is the directory of ",
                                       state.name, ", not of ", node.name),
-                         "move it, or set deployment.folder to another place"});
+                         "move it, or change deployment.folder"});
     return;
   }
   // Without a readable node.toml, `state.options` has only defaults.
@@ -45,16 +45,16 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
        state.options.storage.engine != node.options.storage.engine)) {
     refusals->push_back(
         {node.folder + "/node.toml cannot be read, or has no members",
-         "correct it, or copy that of another node"});
+         "correct it, or copy it from another node"});
     return;
   }
   if (state.options.model() != node.options.model()) {
     refusals->push_back(
         {absl::StrCat(node.name, " was created for the replication model \"",
-                      state.options.model(), "\", and the file says \"",
+                      state.options.model(), "\", but the file specifies \"",
                       node.options.model(), "\""),
          absl::StrCat("set replication.model = \"", state.options.model(),
-                      "\", or set deployment.folder to another place")});
+                      "\", or change deployment.folder")});
   }
   if (!state.served) return;  // the checks below protect stored data
   if (const std::optional<Refusal> split = CheckSplit(node, state)) {
@@ -66,7 +66,8 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
   if (state.options.storage.engine != node.options.storage.engine) {
     refusals->push_back(
         {absl::StrCat(node.name, " keeps its data in the storage engine \"",
-                      state.options.storage.engine, "\", and the file says \"",
+                      state.options.storage.engine,
+                      "\", but the file specifies \"",
                       node.options.storage.engine, "\""),
          absl::StrCat("set storage.engine = \"", state.options.storage.engine,
                       "\"")});
@@ -79,15 +80,15 @@ void CheckLost(const std::vector<const DeployedNode*>& lost, std::size_t spare,
   if (lost.size() <= spare) return;
   const DeployedNode& first = *lost.front();
   std::string remedy =
-      "bring their directories back, or restore them from a backup";
+      "recover their directories, or restore them from a backup";
   if (first.options.model() == "raft") {
     remedy +=
-        ". If that is impossible, `wringer deploy rescue FILE` begins a new "
-        "cluster with the data that is left";
+        ". If that is impossible, `wringer deploy rescue FILE` creates a new "
+        "cluster from the remaining data";
   } else if (lost.size() == 1) {  // it copies the data from all other nodes
     absl::StrAppend(
         &remedy,
-        ". To go on with the data that is left, copy the directory of another "
+        ". To continue with the remaining data, copy the directory of another "
         "node to OTHER, and run `wringerd format --data ",
         first.folder, " --node ", first.number,
         " --like OTHER --config OTHER/node.toml --lost`, then `up`");
@@ -182,8 +183,8 @@ std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes) {
           twice ? absl::StrCat(node.name, " would need ", address,
                                ", which another node uses")
                 : absl::StrCat("there is no address for ", node.name),
-          "leave more ports between the addresses in [deployment], and name a "
-          "machine for each node if it has `hosts`; then use `down` and `up`"};
+          "leave more ports between the addresses in [deployment], and list a "
+          "machine for each node if `hosts` is set; then use `down` and `up`"};
     }
   }
   return {};
@@ -201,8 +202,8 @@ std::optional<Refusal> CheckIdentities(const std::vector<DeployedNode>& nodes,
                        ", the directory of ", node.name),
           absl::StrCat(
               "wringerd show --data ", node.folder,
-              " says why. The directory may have the newest data: bring "
-              "its node.id back from a copy. To go on without that "
+              " shows the reason. The directory may have the newest data: "
+              "restore its node.id from a copy. To continue without that "
               "data, rename the directory")};
     }
     if (states[i].cluster.empty()) continue;
@@ -222,9 +223,9 @@ std::optional<Refusal> CheckSplit(const DeployedNode& node,
   }
   return Refusal{
       absl::StrCat(node.name, " has divided its keys among groups at \"",
-                   state.options.split_at, "\", and the file says \"",
+                   state.options.split_at, "\", but the file specifies \"",
                    node.options.split_at, "\""),
-      "set cluster.groups and deployment.split_at as they were. To change "
+      "restore the previous cluster.groups and deployment.split_at. To change "
       "them, write a backup and restore it in another directory"};
 }
 
@@ -244,10 +245,10 @@ std::optional<Refusal> CheckRunning(const std::vector<DeployedNode>& nodes,
     }
     return Refusal{
         absl::StrCat(
-            nodes[i].name, " runs with another ",
+            nodes[i].name, " is running with a different ",
             syncs ? "wal.sync" : "replication.raft.witness",
             ", and nodes that differ in this way cannot work together"),
-        "write the former value again, or change all nodes at once: `wringer "
+        "restore the previous value, or change all nodes at once: `wringer "
         "deploy down FILE`, then `up`"};
   }
   return std::nullopt;
@@ -295,7 +296,7 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
   CheckLost(lost, spare, &plan.refusals);
   if (plan.Has(Step::kCreate) && plan.Has(Step::kAway)) {
     plan.refusals.push_back(
-        {"a new cluster is not created while a machine cannot be reached, "
+        {"cannot create a new cluster while a machine is unreachable, "
          "because that machine may have data",
          "see `wringer deploy status FILE`"});
   }

@@ -51,7 +51,7 @@ absl::Status ReadCommands(const std::string& file,
   }
   if (in.eof() && parser.buffered() == 0 && parser.error().empty())
     return absl::OkStatus();
-  return absl::DataLossError(file + " cannot be read to its end");
+  return absl::DataLossError("cannot read all of " + file);
 }
 
 // Returns an error if the file has a command that a leaderless cluster refuses
@@ -98,7 +98,7 @@ absl::StatusOr<std::string> ImportPiece(const Request& request,
     const bool refused = says("-ERR") || says("-MISCONF") || says("-WRONGTYPE");
     if (done.ok() || refused || !resumes || restarts == kMaxRestarts)
       return done;
-    request.warn(absl::StrCat("  the import goes on after a restart: ",
+    request.warn(absl::StrCat("  retrying the import after a restart: ",
                               done.status().message(), "\n"));
     if (Down(request) != Outcome::kDone || Up(request) != Outcome::kDone)
       return done;
@@ -152,8 +152,7 @@ void CreateIndexes(const Request& request, const daemon::IndexOrders& indexes) {
              !reply.starts_with("-UNKNOWN");
     });
     const bool done = reply.starts_with("*");
-    request.say(absl::StrCat(
-        done ? "  " : "  warning: this has failed: ", index, "\n"));
+    request.say(absl::StrCat(done ? "  " : "  warning: failed: ", index, "\n"));
   }
 }
 
@@ -186,7 +185,8 @@ absl::Status ReplaceFolder(const Request& request, const Roster& roster,
   WR_RETURN_IF_ERROR(SaveRoster(request.spec.folder, roster));
   const std::string former = earlier.value_or(moved);
   if (!former.empty()) {
-    request.say(absl::StrCat("  the former data are now in ", former, "\n"));
+    request.say(
+        absl::StrCat("  the previous data was moved to ", former, "\n"));
   }
   if (earlier && !moved.empty()) {
     request.say(absl::StrCat("  the files of the interrupted command are in ",
@@ -256,10 +256,9 @@ Outcome BeginWith(const Request& request, const std::vector<Commands>& files,
   if (!replaced.ok()) return request.Fail(replaced);
   if (request.roster.Voters().size() > request.first_nodes) {
     request.say(absl::StrCat(
-        "  ! the cluster had ", request.roster.Voters().size(),
-        " nodes; the new one has ", request.first_nodes,
-        ", as cluster.nodes says. To add a node: ", request.CommandFor("add"),
-        "\n"));
+        "  ! the cluster had ", Counted(request.roster.Voters().size(), "node"),
+        "; the new one has ", request.first_nodes,
+        " (cluster.nodes). To add a node: ", request.CommandFor("add"), "\n"));
   }
   fresh.deployment.nodes =
       NodesOf(request.spec, request.settings, fresh.roster);
@@ -270,7 +269,7 @@ Outcome BeginWith(const Request& request, const std::vector<Commands>& files,
   for (const Commands& commands : files) {
     const absl::Status done =
         up ? Import(fresh, commands)
-           : absl::UnavailableError("the new cluster does not serve");
+           : absl::UnavailableError("the new cluster is not serving");
     if (!done.ok()) {
       request.Complain(done.message());
       Down(fresh);  // clients must not see incomplete data
@@ -285,9 +284,9 @@ Outcome BeginWith(const Request& request, const std::vector<Commands>& files,
   for (const DeployedNode& node : fresh.deployment.nodes) {
     const auto opened = fresh.deployment.Do(node, "clients", {"on"});
     if (opened.ok()) continue;
-    request.Complain(
-        opened.status().message(),
-        "the data are complete; to admit clients: " + request.CommandFor("up"));
+    request.Complain(opened.status().message(),
+                     "the import is complete; to admit clients: " +
+                         request.CommandFor("up"));
     return Outcome::kUnhealthy;
   }
   return Outcome::kDone;

@@ -315,7 +315,7 @@ absl::Status SendCommands(const std::string& folder, std::istream& in,
   }
   if (done) return absl::OkStatus();
   return absl::UnavailableError(
-      absl::StrCat("the node in ", folder, " does not answer"));
+      absl::StrCat("the node in ", folder, " is not responding"));
 }
 
 int PidOf(const std::string& folder) {

@@ -54,14 +54,13 @@ std::optional<Refusal> CheckNeverServed(const Request& request) {
   if (!posix::ReadFile(ServedPath(request)).ok()) return {};
   return Refusal{
       "this cluster has served before, but no node has data now",
-      absl::StrCat(
-          request.spec.hosts.empty()
-              ? ""
-              : "check deployment.hosts and their order, or ",
-          "bring the directories of the nodes back, or restore a backup. "
-          "To begin an empty "
-          "cluster, remove ",
-          ServedPath(request))};
+      absl::StrCat(request.spec.hosts.empty()
+                       ? ""
+                       : "check deployment.hosts and their order, or ",
+                   "recover the node directories, or restore a backup. To "
+                   "create an empty "
+                   "cluster, remove ",
+                   ServedPath(request))};
 }
 
 absl::Status NoteUnfinished(const Request& request,
@@ -103,15 +102,16 @@ bool ComplainAboutUnfinished(const Request& request) {
   const std::optional<std::string> former = NotedFormer(request);
   request.Complain(
       "a `rescue` or `restore` of this cluster has not finished",
-      absl::StrCat(
-          "to finish it, and lose all writes since then: ",
-          request.CommandFor("down"), "; ",
-          request.CommandFor(backups->empty() ? "rescue" : "restore"),
-          backups->substr(0, backups->find('\n')),
-          ". To keep the cluster as it is, remove ", UnfinishedPath(request),
-          former ? "; but its data may be incomplete" : "",
-          former && !former->empty() ? ", and the former data are in " + *former
-                                     : ""));
+      absl::StrCat("to finish it, and lose all writes since then: ",
+                   request.CommandFor("down"), "; ",
+                   request.CommandFor(backups->empty() ? "rescue" : "restore"),
+                   backups->substr(0, backups->find('\n')),
+                   ". To keep the cluster as it is, remove ",
+                   UnfinishedPath(request),
+                   former ? "; but its data may be incomplete" : "",
+                   former && !former->empty()
+                       ? ", and the previous data is in " + *former
+                       : ""));
   return true;
 }
 

@@ -87,7 +87,8 @@ absl::Status PrepareFolder(const Deployment& deployment,
       if (!other.formatted || other.uncertified) continue;
       return absl::FailedPreconditionError(absl::StrCat(
           deployment.authority, " is missing, and ", other.name,
-          " would refuse a new authority. Bring it back; or run `down`, "
+          " would reject a new certificate authority. Restore it; or run "
+          "`down`, "
           "remove ca.pem from the directory of each node, and run `up`"));
     }
   }

@@ -85,10 +85,10 @@ bool ComplainAbout(const Request& request, const Plan& plan) {
 
 bool ComplainAboutChange(const Request& request) {
   if (!request.roster.changing()) return false;
-  request.Complain(
-      "a node is being added or removed",
-      absl::StrCat("repeat the command that began this: ", request.program,
-                   " deploy ", CommandOf(request.roster, request.file)));
+  request.Complain("a node is being added or removed",
+                   absl::StrCat("repeat the command that started the change: ",
+                                request.program, " deploy ",
+                                CommandOf(request.roster, request.file)));
   return true;
 }
 
@@ -119,8 +119,8 @@ Plan PlanOf(const Request& request, const std::vector<NodeState>& states) {
 
 std::string HowToEnd(const Request& request, const DeployedNode& node,
                      int pid) {
-  return absl::StrCat("  ! ", node.name, " does not answer (pid ", pid,
-                      "). To start it again: kill -9 ", pid, ", then ",
+  return absl::StrCat("  ! ", node.name, " is not responding (pid ", pid,
+                      "). To restart it: kill -9 ", pid, ", then ",
                       request.CommandFor("up"), "\n");
 }
 

@@ -70,19 +70,19 @@ absl::StatusOr<Latest> ExportAll(const Request& request,
     if (groups && groups->empty()) {
       return absl::FailedPreconditionError(absl::StrCat(
           node.name,
-          " runs an older wringerd: install this version there, and repeat"));
+          " runs an older wringerd: install this version there, and retry"));
     }
     if (!groups) {
-      return absl::UnavailableError(absl::StrCat(
-          node.name, ": ", summary.status().message(),
-          ". It may have the newest data, so repeat this command. To go on "
-          "without it, rename its directory"));
+      return absl::UnavailableError(
+          absl::StrCat(node.name, ": ", summary.status().message(),
+                       ". It may have the newest data, so repeat this command. "
+                       "To continue without it, rename its directory"));
     }
     for (const auto& [id, group] : *groups) latest.Add(node, id, group);
     latest.indexes[node.name] = daemon::ReadIndexLines(*summary);
   }
   if (!latest.groups.empty()) return latest;
-  return absl::DataLossError("no node has data that can be read");
+  return absl::DataLossError("no node has readable data");
 }
 
 // Appends the commands of one group. They are in the file of `node`.
@@ -101,7 +101,7 @@ absl::Status CopyGroup(const DeployedNode& node,
     if (in.read(part.data(), std::streamsize(part.size()))) *out << part;
   }
   return in ? absl::OkStatus()
-            : absl::DataLossError(absl::StrCat(file, " cannot be read"));
+            : absl::DataLossError(absl::StrCat("cannot read ", file));
 }
 
 absl::StatusOr<Commands> Merge(const Request& request, const Latest& latest,
@@ -146,8 +146,8 @@ absl::Status KeepEarlierBackup(const Request& request,
       const std::string moved,
       DoTask({"move", backup, "earlier"}, "", request.deployment.binary));
   if (!moved.empty()) {
-    request.say(
-        absl::StrCat("  the backup of the last rescue is now ", moved, "\n"));
+    request.say(absl::StrCat(
+        "  the backup from the previous rescue was moved to ", moved, "\n"));
   }
   return absl::OkStatus();
 }
@@ -159,7 +159,7 @@ void WarnOfLoss(const Request& request, const std::vector<NodeState>& states,
   for (std::size_t i = 0; i < states.size(); ++i) {
     if (states[i].noted_at == 0) continue;
     request.say(absl::StrCat(
-        "  the data of ", request.deployment.nodes[i].name, " are from ",
+        "  the data of ", request.deployment.nodes[i].name, " is from ",
         absl::FormatTime("%Y-%m-%d %H:%M:%S UTC",
                          absl::FromUnixSeconds(states[i].noted_at),
                          absl::UTCTimeZone()),
@@ -170,8 +170,8 @@ void WarnOfLoss(const Request& request, const std::vector<NodeState>& states,
       "them. A backup may have newer data\n");
   if (latest.groups.size() > 1) {
     request.say(
-        "  warning: if only the lost disks had a part of a transaction over "
-        "several groups, that transaction is incomplete\n");
+        "  warning: if only the lost disks had part of a cross-group "
+        "transaction, that transaction is incomplete\n");
   }
 }
 
@@ -196,8 +196,8 @@ bool WitnessBlocks(const Request& request,
 Outcome Rescue(const Request& request) {
   const std::vector<DeployedNode>& nodes = request.deployment.nodes;
   if (request.settings.model() != "raft") {
-    return request.Refuse("only clusters of the model \"raft\" can be rescued",
-                          "bring the lost directories back from copies");
+    return request.Refuse("rescue requires the model \"raft\"",
+                          "restore the lost directories from copies");
   }
   const bool repeated = IsRescuing(request);
   if (!repeated && ComplainAboutUnfinished(request)) return Outcome::kRefused;
@@ -206,7 +206,7 @@ Outcome Rescue(const Request& request) {
     if (state.unreachable.empty()) continue;
     return request.Refuse(
         state.unreachable,
-        "name another machine in deployment.hosts if this one "
+        "list another machine in deployment.hosts if this one "
         "is lost");
   }
   states.resize(nodes.size());
@@ -227,8 +227,8 @@ Outcome Rescue(const Request& request) {
   if (!repeated && nodes.size() - left <= Spare(request, nodes.size()) &&
       (left == nodes.size() || !WitnessBlocks(request, states))) {
     return request.Refuse(
-        absl::StrCat(left, " of ", nodes.size(),
-                     " nodes have their data: that is enough"),
+        absl::StrCat("no rescue needed: data is present on ", left, " of ",
+                     Counted(nodes.size(), "node")),
         absl::StrCat("use ", request.CommandFor("up")));
   }
   // Do this before the note exists: a repeated command overwrites the backup,

@@ -29,11 +29,11 @@ std::uint64_t NewestOf(const std::vector<NodeState>& states) {
 // the node with `state` is not ready, or "" if it is.
 std::string WhyNotReady(const NodeState& state, Slice stops,
                         std::uint64_t newest) {
-  if (!state.serves()) return "does not serve yet";
-  if (state.recovers()) return "copies lost data from the others";
-  if (state.Metric("disk_hangs") == 1) return "has a disk that hangs";
+  if (!state.serves()) return "is not serving yet";
+  if (state.recovers()) return "is recovering lost data from its peers";
+  if (state.Metric("disk_hangs") == 1) return "has a stalled disk";
   if (state.leader() == 0 && !state.ReachesAllBut(stops)) {
-    return "is not connected to all others";
+    return "is not connected to all of its peers";
   }
   if (state.applied() + kNear >= newest) return {};
   return absl::StrCat("is ", newest - state.applied(), " log entries behind");
@@ -75,7 +75,7 @@ absl::Status RestartOne(const Request& request, std::size_t i) {
   const std::string reason = AwaitOthers(request, i);
   if (!reason.empty()) {
     return absl::FailedPreconditionError(
-        absl::StrCat(reason, ", so ", node.name, " must not stop now"));
+        absl::StrCat(reason, ", so ", node.name, " cannot be stopped now"));
   }
   const absl::Status stopped = Stop(deployment, node);
   return stopped.ok() ? Start(deployment, node) : stopped;
@@ -95,11 +95,11 @@ bool ComplainAboutDown(const Request& request,
                   request.chosen.end();
   }
   if (down.empty() || (down.size() == 1 && all_chosen)) return false;
-  request.Complain(
-      absl::StrCat(absl::StrJoin(down, " and "),
-                   down.size() == 1 ? " does" : " do",
-                   " not run, so no other node may stop now"),
-      absl::StrCat("start what is down first: ", request.CommandFor("up")));
+  request.Complain(absl::StrCat(absl::StrJoin(down, " and "),
+                                down.size() == 1 ? " is" : " are",
+                                " down, so no other node can be stopped now"),
+                   absl::StrCat("start the stopped nodes first: ",
+                                request.CommandFor("up")));
   return true;
 }
 
@@ -134,7 +134,7 @@ Outcome Restart(const Request& request) {
     if (!done.ok()) {
       request.Complain(
           done.message(),
-          absl::StrCat(request.CommandFor("status"), " says more"));
+          absl::StrCat(request.CommandFor("status"), " shows details"));
       return Outcome::kUnhealthy;
     }
     const std::string reason = AwaitOthers(request, states.size());

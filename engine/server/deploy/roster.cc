@@ -174,7 +174,7 @@ std::optional<Refusal> Begin(const Change& change, Roster* roster) {
         "repeat that command first"};
   }
   if (change.removes != 0 && !Has(*roster, change.removes)) {
-    return Refusal{absl::StrCat("there is no node n", change.removes),
+    return Refusal{absl::StrCat("unknown node n", change.removes),
                    absl::StrCat("the nodes are ", Names(roster->nodes))};
   }
   if (!change.adds && roster->nodes.size() == 1) {
@@ -183,8 +183,8 @@ std::optional<Refusal> Begin(const Change& change, Roster* roster) {
   }
   if (change.adds) {
     if (!IsReplica(NodeId(roster->next))) {
-      return Refusal{"all numbers of nodes have been used",
-                     "begin a new deployment in another directory"};
+      return Refusal{"no node numbers are left",
+                     "create a new deployment in another directory"};
     }
     roster->joining = roster->next++;
     roster->nodes.push_back(roster->joining);

@@ -31,7 +31,7 @@ absl::Status Reload(const Deployment& deployment, std::size_t i) {
   if (state.formatted && state.pid == 0) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat(
       node.name,
-      " does not load its keys: ", reply.empty() ? "no answer" : reply));
+      " failed to reload its keys: ", reply.empty() ? "no response" : reply));
 }
 
 // Gives each node the files that `files_of` returns for it (see FileLine).
@@ -69,7 +69,7 @@ absl::Status RotateSecret(const Request& request) {
   WR_RETURN_IF_ERROR(Distribute(deployment, [&](const DeployedNode&) {
     return FileLine("secret", fresh);
   }));
-  request.say("  all nodes have a new secret, and refuse the old one\n");
+  request.say("  all nodes have a new secret, and reject the old one\n");
   return absl::OkStatus();
 }
 
@@ -86,7 +86,8 @@ absl::Status RotateAuthority(const Request& request) {
   WR_RETURN_IF_ERROR(AddAuthority(deployment.authority));
   WR_RETURN_IF_ERROR(DistributeAuthorities(deployment));
   request.say(absl::StrCat(
-      "  the nodes trust the old and a new authority; ", deployment.authority,
+      "  the nodes trust both the old and the new authority; ",
+      deployment.authority,
       "/ca.pem has both\n  give this file to all clients, and then: ",
       request.CommandFor("rotate"), " certificates\n"));
   return absl::OkStatus();
@@ -116,13 +117,13 @@ Outcome Rotate(const Request& request) {
                                                           : nullptr;
   if (rotate == nullptr) {
     return request.Refuse(
-        "deploy rotate needs one of secret, certificates and authority",
+        "deploy rotate requires one of: secret, certificates, authority",
         absl::StrCat("for example: ", request.CommandFor("rotate"), " secret"));
   }
   if (rotate != RotateSecret && deployment.authority.empty()) {
     return request.Refuse(
-        "`deploy` has made no certificates for this cluster",
-        "replace the files of your own on each machine, and send SIGHUP");
+        "this cluster's certificates were not created by `deploy`",
+        "replace your own certificate files on each machine, and send SIGHUP");
   }
   if (ComplainAboutChange(request)) return Outcome::kRefused;
   // A node that missed the change could never connect again.
@@ -131,9 +132,8 @@ Outcome Rotate(const Request& request) {
     if (ready.ok()) continue;
     return request.Refuse(
         ready.message(),
-        "every node must have its directory, on a machine that "
-        "can be reached, and "
-        "run this version or not at all: use `up`, `restart` "
+        "every node must be reachable, have its directory, and either run this "
+        "version or be stopped: use `up`, `restart` "
         "or `replace` first");
   }
   const absl::Status done = rotate(request);

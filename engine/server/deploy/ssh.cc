@@ -64,7 +64,7 @@ absl::StatusOr<std::string> ResultOf(const std::string& host,
   }
   if (ended.code == kNoProgram) {
     return absl::FailedPreconditionError(
-        absl::StrCat("there is no `wringer` on ", host,
+        absl::StrCat("`wringer` not found on ", host,
                      ": install the package there, and check the PATH"));
   }
   return absl::FailedPreconditionError(

@@ -70,7 +70,7 @@ absl::StatusOr<std::string> UnitOf(const std::string& folder) {
   if (ended.ok()) {
     return std::string(absl::StripTrailingAsciiWhitespace(ended.out));
   }
-  return absl::UnavailableError("systemd does not run on this machine");
+  return absl::UnavailableError("systemd is not running on this machine");
 }
 
 // The node's log file; under systemd, only the last line of its log.
@@ -196,7 +196,7 @@ Result MoveTo(const Task& task) {
   return absl::UnavailableError(
       absl::StrCat("cannot rename ", from, ": ", error.message(),
                    link ? ". Move its contents into a subdirectory, point the "
-                          "link there, and repeat"
+                          "link there, and retry"
                         : ""));
 }
 
@@ -300,8 +300,8 @@ Result StopNode(const Task& task) {
     return "";
   }
   return absl::UnavailableError(
-      absl::StrCat("it has not stopped after ", kStopSeconds, " s: see ",
-                   LogOf(task.folder), ", or end it with kill -9 ", pid));
+      absl::StrCat("the node did not stop within ", kStopSeconds, " s: see ",
+                   LogOf(task.folder), ", or stop it with kill -9 ", pid));
 }
 
 // ---- data ----
@@ -367,7 +367,7 @@ Result BackUpNode(const Task& task) {
   });
   if (done && fs::exists(folder + "/backup.toml", error)) return "";
   const absl::StatusOr<std::string> why = posix::ReadFile(folder + "/failed");
-  return absl::UnavailableError(why.ok() ? *why : "it has ended");
+  return absl::UnavailableError(why.ok() ? *why : "the node exited");
 }
 
 Result ExportNode(const Task& task) {

@@ -80,7 +80,7 @@ void AwaitRecovery(const Request& request,
     if (WaitUntil(WithElections(request, kServeSeconds), recovered)) continue;
     request.say(
         absl::StrCat("  ! ", request.deployment.nodes[i].name,
-                     " still copies lost data; to see when it is done: ",
+                     " is still recovering lost data; to check its progress: ",
                      request.CommandFor("status"), "\n"));
   }
 }
@@ -108,7 +108,7 @@ Outcome AwaitService(const Request& request,
   if (dead < deployment.nodes.size()) {
     request.Complain(absl::StrCat(
         deployment.nodes[dead].name,
-        " has ended: ", WhyItEnded(deployment, deployment.nodes[dead])));
+        " exited: ", WhyItEnded(deployment, deployment.nodes[dead])));
     return Outcome::kUnhealthy;
   }
   if (!done) {
@@ -117,16 +117,16 @@ Outcome AwaitService(const Request& request,
           return state.restored() && state.recovers();
         });
     request.Complain(
-        absl::StrCat("the nodes do not serve after ", seconds, " s"),
+        absl::StrCat("the nodes are not serving after ", seconds, " s"),
         absl::StrCat(copies ? "nodes that were restored from copies may wait "
-                              "until all nodes run: "
-                            : "most of them must run: ",
+                              "until all nodes are running: "
+                            : "a majority must be running: ",
                      request.CommandFor("status")));
     return Outcome::kUnhealthy;
   }
   const auto took = std::chrono::steady_clock::now() - begin;
   request.say(absl::StrCat(
-      leader == 0 ? "  they serve" : absl::StrCat("  n", leader, " leads"),
+      leader == 0 ? "  serving" : absl::StrCat("  n", leader, " is the leader"),
       " after ",
       absl::FormatDuration(absl::FromChrono(
           std::chrono::round<std::chrono::milliseconds>(took))),
@@ -155,8 +155,9 @@ Outcome Up(const Request& request) {
     const std::string changed =
         ChangedOptions(node, outdated ? deployment.Look(i) : states[i]);
     if (outdated && !changed.empty()) {
-      absl::StrAppend(&text, "  ", node.name, " runs with other options (",
-                      changed, "); to apply those of the file: ",
+      absl::StrAppend(&text, "  ", node.name,
+                      " is running with different options (", changed,
+                      "); to apply the file's options: ",
                       request.CommandFor("restart"), "\n");
     }
     if (plan.steps[i] == Step::kAway) {
@@ -180,7 +181,7 @@ Outcome Up(const Request& request) {
     if (states[i].pid != 0 && !states[i].serves() && !changes &&
         !states[i].hangs) {
       absl::StrAppend(&text, "  ", node.name,
-                      " runs, but does not serve yet\n");
+                      " is running, but not serving yet\n");
       started.push_back(i);
     }
     if (states[i].pid != 0 || (changes && !states[i].formatted)) continue;
@@ -195,7 +196,7 @@ Outcome Up(const Request& request) {
     absl::StrAppend(&text, "  clients need --tls --cacert ",
                     deployment.authority, "/ca.pem\n");
   }
-  request.say(text.empty() ? "  all nodes run; nothing to do\n" : text);
+  request.say(text.empty() ? "  all nodes are running; nothing to do\n" : text);
   const Outcome code =
       started.empty() ? Outcome::kDone : AwaitService(request, started);
   return hangs ? Outcome::kUnhealthy : code;

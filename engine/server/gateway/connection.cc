@@ -502,7 +502,7 @@ std::string Connection::Enqueue(const CommandInfo& command) {
   } else if (command.access == Access::kConnection ||
              (command.access == Access::kKeyspace && !IsUpdate(command.id) &&
               !IsRename(command.id))) {
-    return absl::StrCat("ERR '", command.name, "' is not offered in MULTI");
+    return absl::StrCat("ERR '", command.name, "' is not supported in MULTI");
   } else {
     Request request;
     bool invalid = false;

@@ -31,7 +31,7 @@ constexpr char kTooMuchWork[] =
     "ERR transaction too large: with RENAME, its commands may work on at most "
     "64 MiB of values";
 constexpr char kContested[] =
-    "TRYAGAIN not executed: other clients change these keys all the time";
+    "TRYAGAIN not executed: too many conflicting writes to these keys";
 
 class KeyTask : public ClusterTask {
  protected:

@@ -37,8 +37,8 @@ std::string ReadCursor(Slice text, Cursors* cursors, Listing* listing) {
   if (cursor == 0) return {};
   const std::string* const next = cursors->Find(cursor);
   if (next == nullptr) {
-    return "ERR unknown cursor: it is very old, or from another node or an "
-           "earlier start of this one; begin again with 0";
+    return "ERR unknown cursor: it has expired, or is from another node or "
+           "from before a restart; start again with 0";
   }
   listing->from = *next;
   return {};

@@ -420,8 +420,8 @@ std::string ReadAspect(const CommandInfo& command, const Parser& arguments,
       memory ? what == "USAGE" : what == "ENCODING" || what == "REFCOUNT";
   request->fields = {what};
   if (known) return {};
-  return absl::StrCat("ERR ", command.name, " has no '",
-                      arguments[1].substr(0, 128), "'; it offers ",
+  return absl::StrCat("ERR unknown ", command.name, " subcommand '",
+                      arguments[1].substr(0, 128), "'; supported: ",
                       memory ? "USAGE" : "ENCODING and REFCOUNT");
 }
 

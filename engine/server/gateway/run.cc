@@ -77,7 +77,7 @@ std::string FailureText(const Gateway& gateway, const Completion& completion) {
   const std::string waited =
       absl::StrCat(gateway.options.deadline / kSecond, " s");
   if (completion.fate == Fate::kUnknown && !WR_MUTANT(kRespUnknownIsFailure)) {
-    return absl::StrCat("UNKNOWN it may have taken effect: no answer for ",
+    return absl::StrCat("UNKNOWN it may have taken effect: no response for ",
                         waited);
   }
   switch (completion.reason) {
@@ -95,7 +95,7 @@ std::string FailureText(const Gateway& gateway, const Completion& completion) {
     case wire::Outcome::kUnsupported:
       return "ERR not executed: too large (a transaction that writes may read "
              "1 MiB of values, write 64 MiB and process about 1 GiB), or not "
-             "offered by this cluster; during an upgrade, new commands wait "
+             "supported by this cluster; during an upgrade, new commands wait "
              "until all nodes run the new version";
     default:
       return absl::StrCat("TRYAGAIN not executed: no leader for ", waited);

@@ -20,9 +20,9 @@ namespace {
 // Larger replies are given to the client in parts.
 constexpr std::size_t kPartBytes = 1 << 20;
 
-std::string NotOffered(Slice what, Slice why, Slice remedy) {
+std::string NotSupported(Slice what, Slice why, Slice remedy) {
   return absl::StrCat("ERR ", what,
-                      " is not offered by the replication model quorum: it ",
+                      " is not supported by the replication model quorum: it ",
                       why, "; ", remedy, "a cluster with model = \"raft\"");
 }
 
@@ -141,13 +141,14 @@ class SingleRun final : public ClusterTask {
   std::string TextOf(const Completion& completion) const {
     if (deleted_ > 0) {
       return absl::StrCat("UNKNOWN only ", deleted_,
-                          " of the keys are certainly deleted: too few nodes "
-                          "answered for the others");
+                          " of the keys are known to be deleted: too few nodes "
+                          "responded for the others");
     }
     if (completion.reason == wire::Outcome::kUnsupported &&
         completion.operation.kind == OpKind::kPut &&
         completion.operation.time) {
-      return "ERR not executed: a time to live is not offered with versions = "
+      return "ERR not executed: a time to live is not supported with versions "
+             "= "
              "\"keep\" or \"merge\"";
     }
     if (completion.reason == wire::Outcome::kNoSpace ||
@@ -156,8 +157,8 @@ class SingleRun final : public ClusterTask {
       return FailureText(*gateway_, completion);
     }
     return completion.fate == Fate::kUnknown
-               ? "UNKNOWN it may have taken effect: too few nodes answered"
-               : "TRYAGAIN not executed: too few nodes answered";
+               ? "UNKNOWN it may have taken effect: too few nodes responded"
+               : "TRYAGAIN not executed: too few nodes responded";
   }
 
   // Answers the current command, and those after it, with errors.
@@ -194,33 +195,33 @@ std::string WhyNotSingle(const Request& request, bool merges) {
   const std::string name = absl::StrCat("'", request.command->name, "'");
   if (op.kind == Op::Kind::kAdd && plain && merges) return {};
   if (op.kind == Op::Kind::kEnd) {
-    return NotOffered(name, "returns values without their times", "use ");
+    return NotSupported(name, "does not return expiry times", "use ");
   }
   const bool puts = op.kind == Op::Kind::kPut ||
                     (op.kind == Op::Kind::kPutUntil && op.end != Op::End());
   if (!request.writes() || deletes) return {};
   if (!puts || !plain || request.needs_absence()) {
     const bool set = request.command->id == resp::CommandId::kSet;
-    return NotOffered(op.compares() ? name + " with a comparison"
-                      : set         ? name + " with NX, XX, GET or KEEPTTL"
-                                    : name,
-                      "cannot read and write a key in one step", "use ");
+    return NotSupported(op.compares() ? name + " with a comparison"
+                        : set         ? name + " with NX, XX, GET or KEEPTTL"
+                                      : name,
+                        "cannot read and write a key atomically", "use ");
   }
   if (request.ops.size() == 1) return {};
-  return NotOffered(name + " of several keys",
-                    "cannot write several keys in one step",
-                    "send a SET for each key, or use ");
+  return NotSupported(name + " of several keys",
+                      "cannot write several keys atomically",
+                      "send a SET for each key, or use ");
 }
 
 std::string WhyNoRange(const resp::CommandInfo& command) {
-  return NotOffered(absl::StrCat("'", command.name, "'"),
-                    "reads one key at a time", "use ");
+  return NotSupported(absl::StrCat("'", command.name, "'"),
+                      "reads one key at a time", "use ");
 }
 
 std::string WhyNoTransaction() {
-  return NotOffered("MULTI with more than one operation",
-                    "cannot execute several in one step",
-                    "send them without MULTI, or use ");
+  return NotSupported("MULTI with more than one operation",
+                      "cannot execute several operations atomically",
+                      "send them without MULTI, or use ");
 }
 
 Task* StartSingleRun(Gateway* gateway, const Caller& caller, Run run) {

@@ -24,39 +24,39 @@ constexpr std::array kRefused = {
     Refused{" blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove "
             "lmpop lpop lpos lpush lpushx lrange lrem lset ltrim rpop "
             "rpoplpush rpush rpushx ",
-            "there are no lists: wringer keeps strings and hashes"},
+            "Wringer has only strings and hashes, not lists"},
     Refused{" sadd scard sdiff sdiffstore sinter sintercard sinterstore "
             "sismember smembers smismember smove spop srandmember srem sscan "
             "sunion sunionstore ",
-            "there are no sets: wringer keeps strings and hashes"},
+            "Wringer has only strings and hashes, not sets"},
     Refused{" bzmpop bzpopmax bzpopmin geoadd geodist geohash geopos georadius "
             "geosearch zadd zcard zcount zdiff zincrby zinter zlexcount zmpop "
             "zmscore zpopmax zpopmin zrandmember zrange zrangebylex "
             "zrangebyscore zrangestore zrank zrem zremrangebylex "
             "zremrangebyrank zremrangebyscore zrevrange zrevrank zscan zscore "
             "zunion zunionstore ",
-            "there are no sorted sets: wringer keeps strings and hashes"},
+            "Wringer has only strings and hashes, not sorted sets"},
     Refused{" xack xadd xclaim xdel xgroup xinfo xlen xpending xrange xread "
             "xreadgroup xrevrange xtrim ",
-            "there are no streams: wringer keeps strings and hashes"},
+            "Wringer has only strings and hashes, not streams"},
     Refused{" eval eval_ro evalsha evalsha_ro fcall fcall_ro function script ",
-            "there are no scripts: use SET with NX or IFEQ, DELEX, or MULTI; "
+            "instead of scripts, use SET with NX or IFEQ, DELEX, or MULTI; "
             "see \"Locks and rate limits\" in docs/database/server.md"},
     Refused{" psubscribe publish pubsub punsubscribe spublish ssubscribe "
             "subscribe sunsubscribe unsubscribe ",
-            "there are no channels"},
+            "Wringer has no Pub/Sub"},
     Refused{" wait waitaof ",
-            "LEVELS says how many nodes hold a write when it is answered"},
+            "use LEVELS to set how many nodes must acknowledge a write"},
     Refused{" bgrewriteaof bgsave lastsave save ",
-            "every write is on disk when it is answered; `wringer deploy "
-            "backup` makes a copy"},
+            "every write is on disk before it is acknowledged; use `wringer "
+            "deploy backup` for backups"},
     Refused{" failover replicaof slaveof shutdown ",
-            "`wringer deploy` changes the cluster"},
+            "use `wringer deploy` to manage the cluster"},
     Refused{" copy dump migrate move restore swapdb ",
-            "keys stay where they are; RENAME gives them another name"},
+            "keys cannot be copied or moved; use RENAME to rename a key"},
     Refused{" bitcount bitfield bitop bitpos getbit setbit pfadd pfcount "
             "pfmerge lcs sort sort_ro randomkey hincrbyfloat hrandfield ",
-            "wringer has no such command yet"},
+            "it is not implemented yet"},
 };
 
 bool ByName(const CommandInfo& info, Slice name) { return info.name < name; }

@@ -122,7 +122,7 @@ absl::Status PageStore::ReadHead(Head* head) {
   *head = heads[newest];
   transaction_ = head->transaction;
   if (transaction_ == 0) {
-    return absl::DataLossError("both heads of the B-tree file are damaged");
+    return absl::DataLossError("both headers of the B-tree file are corrupt");
   }
   // Equal slots need no repair: the second slot is written only after the first
   // is durable.
@@ -190,8 +190,9 @@ absl::Status PageStore::ReadMap(const Head& head) {
 absl::Status PageStore::Read(const Extent& extent, std::string* out) {
   const std::size_t bytes = extent.pages * page_bytes_;
   WR_RETURN_IF_ERROR(file_->ReadAt(extent.page * page_bytes_, bytes, out));
-  return out->size() == bytes ? absl::OkStatus()
-                              : PageDamage(extent, "the file ends before it");
+  return out->size() == bytes
+             ? absl::OkStatus()
+             : PageDamage(extent, "beyond the end of the file");
 }
 
 absl::Status PageStore::ReadChecked(const Extent& extent, std::size_t bytes,
@@ -415,13 +416,13 @@ absl::Status PageStore::VerifyHead(DeviceFile* file,
     found = slot.ok() && DecodeHead(bytes, &head) &&
             head.transaction == transaction_;
   }
-  if (!found) return PageDamage({}, "both heads are damaged");
+  if (!found) return PageDamage({}, "both headers are corrupt");
   const auto verify = [&](const Extent& extent, std::uint32_t crc) {
     const std::size_t size = extent.pages * page_bytes_;
     *read += size;
     WR_RETURN_IF_ERROR(file->ReadAt(extent.page * page_bytes_, size, &bytes));
     return Crc32c(bytes) == crc ? absl::OkStatus()
-                                : PageDamage(extent, "damaged page map");
+                                : PageDamage(extent, "corrupt page map");
   };
   if (homes_.empty()) return absl::OkStatus();
   WR_RETURN_IF_ERROR(verify(directory_extent_, head.directory_crc));

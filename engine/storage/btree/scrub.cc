@@ -81,7 +81,7 @@ absl::Status ScrubStep::Read(const Extent& extent) {
       file_->ReadAt(extent.page * store_->page_bytes(), bytes, &pages_));
   bytes_ += bytes;
   if (pages_.size() < bytes) {
-    return PageDamage(extent, "the file ends before it");
+    return PageDamage(extent, "beyond the end of the file");
   }
   read_ = extent;
   return absl::OkStatus();

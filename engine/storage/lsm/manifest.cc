@@ -151,7 +151,7 @@ absl::StatusOr<ManifestContents> ParseManifest(Slice bytes) {
   r.U32();
   const std::uint64_t id = r.U64();
   if (bytes.substr(0, kManifestHeaderBytes) != EncodeManifestHeader(id)) {
-    return ManifestDamage(0, "damaged header");
+    return ManifestDamage(0, "corrupt header");
   }
   ManifestContents contents;
   std::uint64_t at = kManifestHeaderBytes;

@@ -84,7 +84,7 @@ absl::StatusOr<TableTail> ReadTableTail(const TableMeta& meta,
   const std::optional<Footer> footer = DecodeFooter(bytes);
   if (!footer.has_value() || footer->number != number ||
       footer->tail_bytes() > footer_at) {
-    return TableDamage(number, footer_at, "damaged footer");
+    return TableDamage(number, footer_at, "corrupt footer");
   }
   const std::uint64_t tail_at = footer_at - footer->tail_bytes();
   WR_RETURN_IF_ERROR(read(tail_at, footer->tail_bytes(), &bytes));

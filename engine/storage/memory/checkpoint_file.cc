@@ -46,7 +46,8 @@ absl::StatusOr<CheckpointHeader> ParseHeader(Slice bytes,
     return Damaged(number, 0, "not a checkpoint of this format");
   }
   if (header.number != number) {
-    return Damaged(number, 0, "the file has the number of another one");
+    return Damaged(number, 0,
+                   "the checkpoint number does not match the file name");
   }
   return header;
 }
@@ -68,7 +69,7 @@ absl::StatusOr<Counts> ParseFooter(Slice bytes, std::uint64_t number,
   const std::uint64_t magic = r.U64();
   if (!r.done() || no_block != 0 || magic != kMagic ||
       crc != PlacedCrc(number, offset, bytes.substr(4, 16))) {
-    return Damaged(number, offset, "damaged footer");
+    return Damaged(number, offset, "corrupt footer");
   }
   return counts;
 }

@@ -63,7 +63,7 @@ absl::Status ReadPageOfLog(env::File* log, Slice salt, std::uint64_t offset,
   }
   if (!valid) {
     return absl::DataLossError(absl::StrCat(
-        "the frame at ", frame, " of the write-ahead log is damaged"));
+        "the frame at ", frame, " of the write-ahead log is corrupt"));
   }
   out->erase(0, kFrameHeaderBytes);
   return absl::OkStatus();

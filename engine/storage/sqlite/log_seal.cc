@@ -19,7 +19,7 @@ constexpr std::uint32_t kMagic = 0x377f0682;
 
 absl::Status Damaged(const std::string& path, std::uint64_t offset) {
   return absl::DataLossError(
-      absl::StrCat(path, ": synced data is damaged at byte ", offset));
+      absl::StrCat(path, ": synced data is corrupt at byte ", offset));
 }
 
 // The valid part of the log after the seal, as it was read.

@@ -442,7 +442,7 @@ absl::Status SqliteEngine::VerifyPages(DeviceFile* file,
   verified->bytes += bytes.size();
   if (verify_at_ == 0) verified_page_bytes_ = PageBytesOf(bytes);
   if (verified_page_bytes_ == 0) {
-    return absl::DataLossError("the head of the database is damaged");
+    return absl::DataLossError("the database header is corrupt");
   }
   WR_RETURN_IF_ERROR(CheckPages(SeedOf(PathOf(kDatabaseName)), verify_at_,
                                 bytes, verified_page_bytes_, free));

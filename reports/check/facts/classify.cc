@@ -210,7 +210,7 @@ std::optional<StaleReplica> FindStaleReplica(const HistoryIndex& index,
     const Tag tag = history.op(next).op_id;
     std::optional<StaleReplica> stale =
         SeenLater(index, reader, tag) != kNoOp
-            ? StaleReplica{"A client saw that again after the read.",
+            ? StaleReplica{"A client saw that version again after the read.",
                            /*write_survives=*/true}
             : FindStaleReplica(index, reader, next);
     if (stale) {
@@ -223,7 +223,8 @@ std::optional<StaleReplica> FindStaleReplica(const HistoryIndex& index,
   if (read.node == 0) return {};
   if (IsOverwrittenWithoutFault(index, write, read)) {
     return StaleReplica{absl::StrCat(
-        history.name(read.node), " served an old version. Nothing proves that ",
+        history.name(read.node),
+        " served a stale value. There is no evidence that ",
         VersionText(write.op_id),
         " was lost: no fault occurred, and another write replaced it.")};
   }
@@ -236,7 +237,7 @@ std::optional<StaleReplica> FindStaleReplica(const HistoryIndex& index,
   const std::string served = absl::StrCat(
       history.name(read.node),
       absl::c_any_of(history.node_events(), led) ? ", a former leader," : "",
-      " served an old version. ");
+      " served a stale value. ");
   const std::string version = VersionText(write.op_id);
   if (const NameId keeper = NodeThatKeeps(index, read, write)) {
     return StaleReplica{
@@ -247,14 +248,14 @@ std::optional<StaleReplica> FindStaleReplica(const HistoryIndex& index,
   if (write.node != 0 && write.node != read.node && write.WriteAcknowledged() &&
       WriterLooksIntact(index, write, read)) {
     return StaleReplica{
-        absl::StrCat(served, "Nothing proves that ", version,
+        absl::StrCat(served, "There is no evidence that ", version,
                      " was lost: ", history.name(write.node),
-                     " acknowledged it, and has not been down since.")};
+                     " acknowledged it and has not been down since.")};
   }
   const NameId writer = NodeThatOverwrites(index, read);
   if (writer == 0) return {};
-  return StaleReplica{absl::StrCat(served, "Nothing proves that ", version,
-                                   " was lost: a write through ",
+  return StaleReplica{absl::StrCat(served, "There is no evidence that ",
+                                   version, " was lost: a write through ",
                                    history.name(writer), " replaced it.")};
 }
 
@@ -289,8 +290,9 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {
   const std::string version = VersionText(write.op_id);
   std::string leaders;
   if (SplitBrain(history, late, write, &leaders)) {
-    return {"split-brain",
-            absl::StrCat("Two nodes led at once: ", leaders, ".")};
+    return {
+        "split-brain",
+        absl::StrCat("Two nodes were leader at the same time: ", leaders, ".")};
   }
   if (const OpIndex again = SeenLater(index, reader, write.op_id);
       again != kNoOp) {
@@ -298,18 +300,18 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {
     return {"stale-read",
             absl::StrCat(version, " was not lost: ", ClientText(op),
                          " saw it at ", MomentText(op.return_ns),
-                         ". The reader was served an old version.")};
+                         ". The reader was served a stale value.")};
   }
   if (const FinalReplica* replica =
           HeldAtTheEnd(history, write.key, write.op_id)) {
-    return {"stale-read",
-            absl::StrCat(version, " was not lost: ",
-                         history.name(replica->node), " holds it at the end.")};
+    return {"stale-read", absl::StrCat(version, " was not lost: ",
+                                       history.name(replica->node),
+                                       " has it in its final state.")};
   }
   if (WeakRead(late)) {
     return {"stale-read",
-            absl::StrCat("The response claims level ",
-                         ReadLevelName(late.read_given), " only.")};
+            absl::StrCat("The response only guarantees read level ",
+                         ReadLevelName(late.read_given), ".")};
   }
   // A follower may answer strong reads, because it asks the leader first.
   const bool needs_leader = late.read_given != ReadLevel::kStrong &&
@@ -323,14 +325,15 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {
     return {"stale-read", stale->evidence};
   }
   if (!write.WriteAcknowledged()) {
-    return {"dirty-read",
-            absl::StrCat(version,
-                         " was seen once, though never acknowledged, "
-                         "and never again.")};
+    return {
+        "dirty-read",
+        absl::StrCat(
+            version,
+            " was read but never acknowledged, and no client saw it again.")};
   }
   if (write.kind == OpKind::kDelete) {
     return {"lost-ack",
-            "The deleted value came back: an acknowledged delete was lost."};
+            "The deleted value reappeared: an acknowledged delete was lost."};
   }
   return {"lost-ack", absl::StrCat("No client ever saw ", version,
                                    " again: an acknowledged write was lost.")};

@@ -108,10 +108,10 @@ class BreadthFirst {
     ListStates(result);
     if (stopped_ == nullptr) return;
     result->stopped =
-        absl::StrCat("the budget of ", stopped_, " was used up after ",
+        absl::StrCat("the budget of ", stopped_, " was exhausted after ",
                      space_.steps(), " steps at event ", space_.cursor.event(),
                      " of ", space_.timeline.events().size(), ", with ",
-                     seen_.size(), " configurations to follow");
+                     seen_.size(), " configurations pending");
   }
 
   void ListStates(SearchResult* result) const {

@@ -205,7 +205,7 @@ class DepthFirst {
     states.resize(std::min(states.size(), SearchResult::kMaxStates));
     if (stopped_ == nullptr) return;
     result->stopped = absl::StrCat(
-        "the budget of ", stopped_, " was used up after ", space_.steps(),
+        "the budget of ", stopped_, " was exhausted after ", space_.steps(),
         " steps and ", visited_.size(), " configurations; event ", furthest_,
         " of ", space_.timeline.events().size(), " was reached");
   }

@@ -74,7 +74,7 @@ SearchResult Decide(SequentialModel* model, const std::vector<SearchOp>& ops,
   if (slots <= 2048) return Run<32>(model, timeline, initial, budget, engine);
   SearchResult result{.verdict = SearchVerdict::kUndecided};
   result.stopped = absl::StrCat(slots, " operations were pending at once; ",
-                                "the search follows at most 2048");
+                                "the search supports at most 2048");
   return result;
 }
 

@@ -51,14 +51,14 @@ class OrderDrawing {
     if (!order_.empty()) DrawOrder();
     return svg_.Figure(
         X(ForeignOp::kNever) + 8, height, "The operations of the violation",
-        absl::StrCat(
-            "Each bar reaches from a call to its response; a dashed one failed "
-            "or "
-            "got no response. Only the operations that matter are drawn.",
-            order_.empty() ? ""
-                           : " The line is a legal order of the others, with "
-                             "the value after each. The red operation fits in "
-                             "no such order."));
+        absl::StrCat("Each bar extends from a call to its response. Dashed "
+                     "operations failed or got no response. Only the relevant "
+                     "operations are shown.",
+                     order_.empty()
+                         ? ""
+                         : " The line shows a valid order of the other "
+                           "operations, with the value after each. No valid "
+                           "order includes the red operation."));
   }
 
  private:

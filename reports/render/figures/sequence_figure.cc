@@ -102,9 +102,9 @@ class SequenceDrawing {
         "aria-label=\"Sequence diagram\"><div><div class=\"lanes\">",
         head.Element(width_, kRow + 4, "Lanes"), "</div>",
         svg_.Element(width_, Y(rows_.size()), "Messages and log lines"),
-        "</div></div><figcaption>Time goes down. An arrow ends where its "
-        "message arrived, and a dashed one never arrived. A square is a line "
-        "of a node's log. The rows of the proof are highlighted.</figcaption>",
+        "</div></div><figcaption>Time runs downward. Arrows are messages, "
+        "dashed if they never arrived. Squares are log lines. The rows that "
+        "show the violation are highlighted.</figcaption>",
         rows_.empty() ? "" : kFilterScript, "</figure>\n");
   }
 

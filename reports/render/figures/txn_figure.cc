@@ -41,8 +41,8 @@ class TxnDrawing {
         });
     return svg_.Figure(
         x - 2 * kPad, bottom_ - kGap + 1, "The transactions of the anomaly",
-        absl::StrCat("Each box is a transaction, with only the steps that "
-                     "matter. Read a label along its arrow.",
+        absl::StrCat("Each box is a transaction, showing only the relevant "
+                     "steps. Labels read in the direction of the arrow.",
                      supports ? " Dashed arrows show why one write is older "
                                 "than another."
                               : ""));

@@ -126,11 +126,13 @@ std::string LogTable(const RunReport& r) {
         HtmlEscaped(row.node), "</b>", HtmlEscaped(row.text), "\n</span>");
   }
   return absl::StrCat(
-      out, "</pre>\n<p class=\"note\">Times count from the start of the load.",
+      out,
+      "</pre>\n<p class=\"note\">Times are relative to the start of the load.",
       r.log_lines_left_out == 0
           ? ""
           : absl::StrCat(" ", r.log_lines_left_out,
-                         " lines are omitted; --log node,network prints all."),
+                         r.log_lines_left_out == 1 ? " line is" : " lines are",
+                         " omitted; --log node,network prints all."),
       "</p></section>\n");
 }
 

@@ -99,9 +99,9 @@ class RaftExplainer {
     std::vector<ReportSection>& sections = result_.sections;
     if (replay.deviations.empty()) {
       sections.push_back(
-          {.title = "Raft: no wrong step found",
+          {.title = "Raft: no incorrect step found",
            .paragraphs = {
-               "The messages break none of the rules that this report checks "
+               "The messages violate none of the rules that this report checks "
                "for terms, votes, logs and commits. They do not show timers, "
                "how entries are applied, or which client gets which result."}});
     } else {
@@ -110,16 +110,16 @@ class RaftExplainer {
       result_.marked.push_back(first.evidence);
       sections.push_back(DeviationSection(replay.deviations));
       sections.push_back(
-          StateSection("Raft: the nodes just before that step", first.before));
+          StateSection("Raft: node states before that step", first.before));
       sections.push_back(StepsSection(first));
     }
-    sections.push_back(
-        StateSection("Raft: the nodes at " + MomentText(messages_[end - 1].ns),
-                     replay.last));
+    sections.push_back(StateSection(
+        "Raft: node states at " + MomentText(messages_[end - 1].ns),
+        replay.last));
     if (!replay.deviations.empty()) {
       sections.back().paragraphs = {
           "These are the entries that each node has acknowledged or sent. "
-          "After a wrong step, its real log may differ."};
+          "After an incorrect step, its actual log may differ."};
     }
     sections.push_back(InferenceSection());
     return std::move(result_);
@@ -141,11 +141,11 @@ class RaftExplainer {
 
   ReportSection DeviationSection(const std::vector<Deviation>& all) const {
     const Deviation& first = all[0];
-    ReportSection section{.title = "Raft: the first wrong step",
+    ReportSection section{.title = "Raft: first incorrect step",
                           .paragraphs = {"At " + DeviationText(first)}};
     if (first.cause) {
       section.paragraphs.push_back(
-          absl::StrCat("The message behind it: at ", MomentText(first.cause_ns),
+          absl::StrCat("Triggering message: at ", MomentText(first.cause_ns),
                        " ", first.node, " received ",
                        ArrivalText(*first.cause, first.cause_ns), "."));
     }
@@ -209,7 +209,7 @@ class RaftExplainer {
 
   // The last steps, and the cause even if it is earlier.
   ReportSection StepsSection(const Deviation& wrong) const {
-    ReportSection section{.title = "Raft: the last steps of " + wrong.node,
+    ReportSection section{.title = "Raft: last steps of " + wrong.node,
                           .paragraphs = {absl::StrCat(
                               "Clients, heartbeats and repeats are omitted. "
                               "`wringer run` prints all with `--log client,",

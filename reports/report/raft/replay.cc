@@ -391,7 +391,7 @@ class Replayer {
       ReportLoss(
           LastOf(*node_).index,
           absl::StrCat("starts an election with ", LogEndText(rpc.position),
-                       ", but it must have ", Describe(LastOf(*node_)), "."));
+                       ", but it should have ", Describe(LastOf(*node_)), "."));
     }
     AdvanceTerm(*rpc.term);
     Vote(*rpc.term, name_, kNoCause);
@@ -426,8 +426,8 @@ class Replayer {
     if (tracker_->newer_term && IsOverdue(*tracker_->newer_term)) {
       Report(kStepDown, tracker_->newer_term,
              "still acts as the leader of term ", *rpc.term,
-             ", although it has been told of term ",
-             *RpcOf(*tracker_->newer_term).term, ".");
+             ", although it has seen term ", *RpcOf(*tracker_->newer_term).term,
+             ".");
     }
     BecomeLeader(newer_term);
     for (const Position entry : EntriesOf(rpc)) {
@@ -435,7 +435,7 @@ class Replayer {
       if (known > 0 && entry.term > 0 && known != entry.term) {
         ReportLoss(
             entry.index,
-            absl::StrCat("sends ", Describe(entry), ", but it must have ",
+            absl::StrCat("sends ", Describe(entry), ", but it should have ",
                          Describe({known, entry.index}), "."));
         Truncate(entry.index);
       }
@@ -499,7 +499,7 @@ class Replayer {
       ReportLoss(request.position.index,
                  absl::StrCat("refuses a request that follows ",
                               Describe(request.position),
-                              ", although it must have that entry."));
+                              ", although it should have that entry."));
       Truncate(request.position.index);
     }
     AdvanceTerm(response.term.value_or(*request.term));

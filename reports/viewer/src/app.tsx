@@ -10,13 +10,13 @@ import { tieLog } from './log_lines';
 import { choosePart, followPointer } from './pointer';
 import { Stage } from './stage';
 import { copyCommand, tieText } from './text';
-import { copyPlace, count, version } from './words';
+import { copyPlace, count, counted, version } from './words';
 
 const keys: [string, string][] = [
   ['j k', 'next, previous step'], ['f F', 'next, previous fault'],
-  ['/', 'find operations; Enter goes to the next one'], ['z', 'zoom to what is selected'],
-  ['+ − ← →', 'zoom and move'], ['0 a', 'the failure, the whole run'],
-  ['p', 'play the decisive moments; Space stops'], ['m', 'messages on and off'], ['c', 'copy the command'], ['Esc', 'select nothing'],
+  ['/', 'find operations; Enter goes to the next one'], ['z', 'zoom to the selection'],
+  ['+ − ← →', 'zoom and pan'], ['0 a', 'the failure, the whole run'],
+  ['p', 'play the key events; Space pauses'], ['m', 'show or hide messages'], ['c', 'copy the command'], ['Esc', 'clear the selection'],
 ];
 
 function listenToKeys(stage: Stage, find: HTMLInputElement, help: HTMLDialogElement, play: () => void) {
@@ -48,7 +48,7 @@ function Legend({ subject, place, log }: { subject: string; place: string; log: 
     <div class="legend">
       <Sign name="write"><rect class="op" x="1" y="2" width="22" height="8" /></Sign>
       <Sign name="read"><path class="op-line" d="M1.5 2v8h21V2" /></Sign>
-      <Sign name="no answer"><path class="ink-line" stroke-dasharray="3 2" d="M1 6h19M17 2l5 4-5 4" /></Sign>
+      <Sign name="no response"><path class="ink-line" stroke-dasharray="3 2" d="M1 6h19M17 2l5 4-5 4" /></Sign>
       <Sign name="leader"><rect class="lead" x="1" y="1" width="22" height="10" /></Sign>
       <Sign name="down"><path class="ink-line" d="M1 1l10 10M7 1l10 10M13 1l10 10M11 1L1 11M17 1L7 11M23 1L13 11" /></Sign>
       {log && <Sign name="log lines"><path class="ink-line" d="M6 3v7M10 3v7M18 3v7" /></Sign>}
@@ -139,16 +139,16 @@ export function App({ doc, ops, messages, logs }: {
       </div>
       {plays && <Playback key={doc.stories.indexOf(s!.picture.story!)} doc={doc} ops={ops} messages={messages} logs={logs} stage={s!} />}
       <canvas ref={overview} id="overview" height="84" role="img"
-        aria-label="Throughput, latency and faults over the whole run. Drag to choose a part." />
+        aria-label="Throughput, latency and faults over the whole run. Drag to select a time range." />
       <canvas ref={lanes} id="lanes" tabIndex={0} role="img"
-        aria-label={`Time line of ${doc.clients} clients and ${doc.nodes.length} nodes. The steps beside it say the same in words.`} />
+        aria-label={`Timeline of ${counted(doc.clients, 'client')} and ${counted(doc.nodes.length, 'node')}. The steps beside it describe the same events.`} />
       <p class="info">{info?.strong && <b>{info.strong} </b>}{info?.rest}</p>
       <Legend subject={subject} place={copyPlace(doc)} log={!!s?.picture.log.length} />
       <dialog ref={help} aria-label="Keys">
         <h2>Keys</h2>
         <table><tbody>{keys.map(([key, does]) =>
           <tr><td>{key.split(' ').map((one) => <kbd>{one}</kbd>)}</td><td>{does}</td></tr>)}</tbody></table>
-        <p class="note">Mouse: drag to move, Ctrl and wheel to zoom. Touch: two fingers to zoom.</p>
+        <p class="note">Mouse: drag to pan, Ctrl+wheel to zoom. Touch: pinch to zoom.</p>
         <form method="dialog"><button>Close</button></form>
       </dialog>
     </>

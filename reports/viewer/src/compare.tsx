@@ -26,14 +26,14 @@ function Choice({ name, measures, chosen, choose }: {
 
 // "It needs 3.1 KiB, 69 % less than btree."
 function Advice({ doc, best, next, by }: { doc: Comparison; best?: Design; next?: Design; by: Measure }) {
-  if (!best) return <p class="advice"><b>No design meets what you need in every run.</b></p>;
+  if (!best) return <p class="advice"><b>No design meets the requirements in every run.</b></p>;
   const ours = spread(best, by);
   const d = next && difference(doc, best, next, by);
   return (
     <p class="advice" role="status">
       For {by.title}: <b>{best.name}</b>{ours && `, ${valueText(by.unit, ours.figure)}`}
-      {next && d && (d.clear ? ` (${differenceText(by, d.median)} against ${next.name})`
-        : ` (no clear difference to ${next.name})`)}.
+      {next && d && (d.clear ? ` (${differenceText(by, d.median)} compared to ${next.name})`
+        : ` (no clear difference from ${next.name})`)}.
       {best.risk && ` It ${best.risk}.`}
       {!wasHit(best) && doc.cells.some(wasHit) && ` The faults had no effect on ${best.name}, so the comparison may be unfair.`}
     </p>
@@ -60,7 +60,7 @@ function Row({ doc, design, columns, by, first, at, show }: {
 }) {
   return (
     <tr class={first ? 'first' : ''}>
-      <th scope="row">{design.name}{first && <small>best for your needs</small>}
+      <th scope="row">{design.name}{first && <small>best for these requirements</small>}
         {design.missed && <small class="risk">does not meet {design.missed}</small>}
         {design.risk && <small class="risk">{design.risk}</small>}</th>
       {questionable(doc).map((g) => {
@@ -106,7 +106,7 @@ function Runs({ doc, place: { design, measure, broken: rule } }: { doc: Comparis
     <section class="runs" aria-label="Runs">
       <h2>{design.name}: {rule ? `${rule.title}: ${resultText(design, rule.id)} runs`
         : doc.seeds.length === 1 ? `${measure.title} in one run`
-        : `${measure.title} in ${doc.seeds.length} runs, the worst first`}</h2>
+        : `${measure.title} in ${doc.seeds.length} runs, worst first`}</h2>
       <p class="note">{measure.about}</p>
       <div class="seeds">{rows.map(({ value, i }) => (
         <button type="button" aria-pressed={i === chosen} onClick={() => choose(i)}>
@@ -114,7 +114,7 @@ function Runs({ doc, place: { design, measure, broken: rule } }: { doc: Comparis
         </button>))}
       </div>
       <p class="note">{design.defects[doc.seeds[chosen]] ?? design.dead[doc.seeds[chosen]] ?? (faults.length ? `Violated: ${faults.join(', ')}.` : 'No guarantee was violated.')}</p>
-      <Command label="See this run" command={command} />
+      <Command label="Reproduce this run" command={command} />
     </section>
   );
 }
@@ -151,16 +151,16 @@ function App({ doc }: { doc: Comparison }) {
   return (
     <>
       <form class="ask" onSubmit={(event) => event.preventDefault()}>
-        {asked.length > 0 && 'I need '}
+        {asked.length > 0 && 'Require '}
         {asked.map((g) => (
           <label><input type="checkbox" checked={needed.has(g.id)} onChange={() => toggle(g.id)} />{g.title}</label>))}
-        {asked.length > 0 ? ' and then the best ' : 'I want the best '}
-        <Choice name="Measure to choose by" measures={doc.measures} chosen={by} choose={setBy} />
+        {asked.length > 0 ? ' and rank by ' : 'Rank by '}
+        <Choice name="Metric to rank by" measures={doc.measures} chosen={by} choose={setBy} />
       </form>
       {doc.loads.length === 0 && <Advice doc={doc} best={good[0]} next={good[1]} by={by} />}
       <p class="note">{doc.seeds.length === 1 ? 'Numbers are from one run.'
-        : `Numbers are medians of ${doc.seeds.length} runs; of losses and outages the worst run. `
-          + 'The bar below reaches from the 5th to the 95th percentile, on one scale for each column.'} Select a number to see its runs. </p>
+        : `Numbers are medians of ${doc.seeds.length} runs (worst run for data loss and outages). `
+          + 'Bars show the 5th to 95th percentile, with one scale per column.'} Select a number to see its runs. </p>
       <div class="scroll" tabIndex={0} role="region" aria-label="Designs">
         <table class="designs">
           <thead><tr><th scope="col">Design</th>
@@ -168,20 +168,20 @@ function App({ doc }: { doc: Comparison }) {
             {columns.map((m) => <th scope="col" title={m.about}>{m.title}</th>)}</tr></thead>
           <tbody>
             {good.map(row)}
-            {riskier.length > 0 && <tr><td class="t" colSpan={99}>These may lose acknowledged writes more easily, or under more kinds of faults</td></tr>}
+            {riskier.length > 0 && <tr><td class="t" colSpan={99}>Riskier: may lose acknowledged writes more easily, or under more kinds of faults</td></tr>}
             {riskier.map(row)}
-            {bad.length > 0 && <tr><td class="t" colSpan={99}>These did not serve again, broke something you need, or were not tested for it</td></tr>}
+            {bad.length > 0 && <tr><td class="t" colSpan={99}>Excluded: did not recover, failed a requirement, or not tested for a requirement</td></tr>}
             {bad.map(row)}
           </tbody>
         </table>
       </div>
-      <button type="button" class="more" aria-pressed={all} onClick={() => showAll(!all)}>All {doc.measures.length} measures</button>
+      <button type="button" class="more" aria-pressed={all} onClick={() => showAll(!all)}>All {doc.measures.length} metrics</button>
       {at && <Runs key={at.design.name + at.measure.id + at.broken?.id} doc={doc} place={at} />}
       <div class="two">
         <Scatter doc={doc} good={good} by={by} Choice={Choice} />
         <Differences doc={doc} columns={few.slice(0, 5)} />
       </div>
-      <p class="note">Every run as data: <code>wringer compare</code> with --format json, csv or md.</p>
+      <p class="note">To export all runs, use <code>wringer compare</code> with --format json, csv or md.</p>
     </>
   );
 }

@@ -101,7 +101,7 @@ export const broken = (design: Design, guarantee: string) => count(design, guara
 // runs did not test the guarantee.
 export function resultText(design: Design, guarantee: string): string {
   const all = design.guarantees[guarantee].length;
-  for (const [sign, shown] of [['-', '✗'], ['?', '?']]) {
+  for (const [sign, shown] of [['-', '✗ violated in'], ['?', '? undecided in']]) {
     const runs = count(design, guarantee, sign);
     if (runs > 0) return `${shown} ${runs} of ${all}`;
   }

@@ -51,8 +51,8 @@ export function Scatter({ doc, good, by, Choice }: {
   }
   return (
     <section>
-      <h2>Two measures of each design</h2>
-      <p class="note">Up: {by.title}. Across: <Choice name="Measure across" measures={others} chosen={across} choose={pick} /></p>
+      <h2>Trade-off between two metrics</h2>
+      <p class="note">Y axis: {by.title}. X axis: <Choice name="X axis metric" measures={others} chosen={across} choose={pick} /></p>
       <svg class="scatter" viewBox={`0 0 ${width} ${height}`} role="img"
         aria-label={`${by.title} and ${across.title} of each design; the table has the same numbers.`}>
         {y.ticks.map((t) => <><path class="grid" d={`M${left} ${y.place(t)}H${width - 16}`} />
@@ -74,8 +74,8 @@ export function Scatter({ doc, good, by, Choice }: {
           );
         })}
       </svg>
-      <p class="note">● meets what you need, ✗ does not. The dashed line joins the designs that no other one beats in both.
-        {by.more ? ' Higher' : ' Lower'} and further {across.more ? 'right' : 'left'} is better. Thin lines hold the middle half of the runs.</p>
+      <p class="note">● meets the requirements, ✗ does not. The dashed line is the Pareto front.
+        {by.more ? ' Higher' : ' Lower'} and further {across.more ? 'right' : 'left'} is better. Thin lines show the interquartile range.</p>
     </section>
   );
 }
@@ -84,8 +84,8 @@ export function Differences({ doc, columns }: { doc: Comparison; columns: Measur
   const [base, choose] = useState(doc.cells[doc.baseline]);
   return (
     <section>
-      <h2>Differences, seed by seed</h2>
-      <p class="note">Against <select aria-label="Baseline" value={base.name}
+      <h2>Differences, paired by seed</h2>
+      <p class="note">Baseline: <select aria-label="Baseline" value={base.name}
         onChange={(event) => choose(doc.cells.find((c) => c.name === event.currentTarget.value)!)}>
         {doc.cells.map((c) => <option>{c.name}</option>)}</select></p>
       <div class="scroll" tabIndex={0} role="region" aria-label="Differences">
@@ -106,8 +106,8 @@ export function Differences({ doc, columns }: { doc: Comparison; columns: Measur
           </tbody>
         </table>
       </div>
-      <p class="note">Median of the differences between runs with the same seed, and its 95 % interval; of losses and outages the difference between the worst runs.
-        ● better, ■ worse, ○ no clear difference. The interval shows how much the seeds differ. There are no measurement errors.</p>
+      <p class="note">Median of the differences between runs with the same seed, with its 95 % confidence interval. For data loss and outages, the worst runs are compared.
+        ● better, ■ worse, ○ no clear difference. The interval reflects variation between seeds; there is no measurement noise.</p>
     </section>
   );
 }

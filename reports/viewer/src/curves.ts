@@ -35,7 +35,7 @@ function plotsOfNodes(doc: Document): Plot[] {
     title: `Replication lag, in ${doc.lag_unit}`, log: false, high: 30, nodes: true,
     text: (n) => count(Math.round(n)), curves: ofNodes(doc.lag, 1),
   }, {
-    title: 'Requests in the queue of the disk', log: false, high: 1, nodes: true,
+    title: 'Disk queue length', log: false, high: 1, nodes: true,
     text: (n) => n.toFixed(n < 10 ? 2 : 0), curves: ofNodes(doc.disk_queue, 1000),
   }];
   return plots.filter((plot) => plot.curves.some((curve) => curve.values.some((n) => n)));
@@ -47,7 +47,7 @@ function plotsOfPace(doc: Document): Plot[] {
   if (!doc.pace.length) return [];
   const values = doc.buckets.reads.map((_, i) => doc.pace[i] ?? null);
   return [{
-    title: 'Load, in % of the usual pace', log: false, high: 100, text: count,
+    title: 'Load, in % of the base rate', log: false, high: 100, text: count,
     steep: Math.max(...doc.pace) > 1000, curves: [{ name: 'load', values, colour: 'lead', width: 1.5 }],
   }];
 }
@@ -102,7 +102,7 @@ function plotsOf(doc: Document): Plot[] {
     curves: [{ name, values: averaged(counts, size).map((n) => n / (doc.bucket / 1e6)), colour, width: 1.25, filled: true }],
     outages: counts === failures ? [] : outagesOf(doc, counts, all),
   }];
-  return [...rate('Writes', 'acknowledged', b.writes, 'lead'), ...rate('Reads', 'answered', b.reads, 'lead'),
+  return [...rate('Writes', 'acknowledged', b.writes, 'lead'), ...rate('Reads', 'served', b.reads, 'lead'),
     ...rate('Failures', 'failed, or no response', failures, 'bad'), {
     title: 'Latency', log: true, text: duration,
     curves: [

@@ -183,7 +183,7 @@ export function drawDuty(g: Pen, s: Picture) {
   g.bezierCurveTo(x0 + (x1 - x0) * 0.3, low, x0 + (x1 - x0) * 0.7, low, x1, y1);
   g.stroke();
   g.setLineDash([]);
-  note(g, s, `had to return ${version(s.ops.id[story.subject])}`,
+  note(g, s, `should return ${version(s.ops.id[story.subject])}`,
     Math.max(s.layout.gutter + 4, (x0 + x1) / 2 - 50), low - 3, c.mark);
 }
 

@@ -3,16 +3,17 @@
 import { Outcome } from './document';
 import { messagesDrawnMost, messagesInView } from './draw_messages';
 import { target, type Picture } from './picture';
-import { action, client, count, duration, roleName, seconds, version, workNames } from './words';
+import { action, client, count, counted, duration, roleName, seconds, version, workNames } from './words';
 
 export interface Info { strong: string; rest: string }
 
 function ofOperation(s: Picture, row: number): Info {
   const { ops, doc } = s;
   const after = duration(ops.end[row] - ops.call[row]);
-  const node = ops.node[row] ? ` by ${doc.nodes[ops.node[row] - 1]}` : '';
-  const answer = ops.outcome[row] === Outcome.Unknown ? 'no answer'
-    : `${ops.outcome[row] === Outcome.Failed ? 'failed' : 'answered'}${node} after ${after}`;
+  const failed = ops.outcome[row] === Outcome.Failed;
+  const node = ops.node[row] ? ` ${failed ? 'on' : 'by'} ${doc.nodes[ops.node[row] - 1]}` : '';
+  const answer = ops.outcome[row] === Outcome.Unknown ? 'no response'
+    : `${failed ? 'failed' : 'served'}${node} after ${after}`;
   const detail = ops.texts.get(row)?.[1].replace(/(?<== )v(\d+)/g, (_, id) => version(Number(id)));
   return {
     strong: action(doc, ops, row),
@@ -22,14 +23,14 @@ function ofOperation(s: Picture, row: number): Info {
 
 function ofMessages(s: Picture): Info {
   const { scene: [from, to], sent } = s.doc;
-  if (!s.messages.count) return { strong: '', rest: `${count(sent)} messages were sent. This page has none of them.` };
+  if (!s.messages.count) return { strong: '', rest: `${count(sent)} messages were sent. They are not included in this report.` };
   const shown = messagesInView(s).length;
   if (!shown) {
-    return { strong: '', rest: `No message here. They are kept from ${seconds(from, 2)} to ${seconds(to, 2)}.` };
+    return { strong: '', rest: `No messages in this range. Messages were recorded from ${seconds(from, 2)} to ${seconds(to, 2)}.` };
   }
   return {
-    strong: `${count(shown)} messages.`,
-    rest: shown > messagesDrawnMost ? `Zoom in: arrows appear below ${messagesDrawnMost}.` : '× lost, ▪ held back.',
+    strong: `${counted(shown, 'message')}.`,
+    rest: shown > messagesDrawnMost ? `Zoom in: arrows appear below ${messagesDrawnMost}.` : '× dropped, ▪ delayed.',
   };
 }
 
@@ -70,6 +71,6 @@ export function infoOf(s: Picture): Info {
   if (s.showMessages) return ofMessages(s);
   return {
     strong: '',
-    rest: `Time runs from left to right. Point at anything for details. ${s.layout.hidden}`.trim(),
+    rest: `Time runs from left to right. Hover for details. ${s.layout.hidden}`.trim(),
   };
 }

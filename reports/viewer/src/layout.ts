@@ -4,6 +4,7 @@
 import type { Document, Story } from './document';
 import type { Lanes } from './lanes';
 import { logMarksHeight, type LogLine } from './log_lines';
+import { counted } from './words';
 
 export interface FaultBar { fault: number; y: number }
 export interface ClientLane { client: number; y: number; h: number; tall: boolean }
@@ -94,10 +95,10 @@ export function layOut(doc: Document, lanes: Lanes, story: Story | null, width: 
   const without = [
     doc.clients - clients.filter((lane) => lane.client <= doc.clients).length,
     doc.nodes.length - nodes.length];
-  const hidden = [without[0] > 0 && `${without[0]} clients`, without[1] > 0 && `${without[1]} nodes`]
+  const hidden = [without[0] > 0 && counted(without[0], 'client'), without[1] > 0 && counted(without[1], 'node')]
     .filter(Boolean).join(' and ');
   return {
     gutter: narrow ? 30 : 86, narrow, faults, clients, nodes, nodesTop, height: y + 4,
-    hidden: hidden && `${hidden} are not drawn.`,
+    hidden: hidden && `${hidden} not shown.`,
   };
 }

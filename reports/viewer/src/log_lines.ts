@@ -58,8 +58,8 @@ export function tieLog(stage: Stage) {
     return box;
   };
   const problems = filter('only warnings and errors');
-  const fresh = table.querySelector('.new') ? filter('only lines that passing runs lack') : null;
-  const inView = filter('only the time in view');
+  const fresh = table.querySelector('.new') ? filter('only lines absent from passing runs') : null;
+  const inView = filter('only the visible time range');
   const status = document.createElement('span');
   status.setAttribute('role', 'status');
   bar.append(status);

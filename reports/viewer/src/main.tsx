@@ -20,7 +20,7 @@ async function start() {
   }
   showCopyButton();
   if (!('DecompressionStream' in window)) {
-    place.textContent = 'This browser is too old to draw the run. The text on this page has all results.';
+    place.textContent = 'This browser cannot display the timeline. The text of this report contains all results.';
     return;
   }
   const doc = readDocument();

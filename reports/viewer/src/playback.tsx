@@ -49,9 +49,9 @@ export function Playback({ doc, ops, messages, logs, stage }: {
   const clients = scene.clients.map((client) => `c${client}`);
   const places = width > 0 && placesFor(width, scene, clients, scene.digits);
   return (
-    <section class="playback" aria-label="The run, moment by moment">
+    <section class="playback" aria-label="Playback of the run">
       <MoveBar player={player} speeds={kSpeeds} digits={scene.trip < 1 ? 4 : 3}>
-        {write > 0 && <span class="note"><i class="followed" />{version(write)}, the write to follow</span>}
+        {write > 0 && <span class="note"><i class="followed" />{version(write)}, the highlighted write</span>}
       </MoveBar>
       <div ref={place}>
         {places && <Picture scene={scene} places={places} time={player.time} picked={write}

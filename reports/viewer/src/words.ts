@@ -2,6 +2,7 @@
 import { Kind, Outcome, type Document, type Operations, type Role } from './document';
 
 export const count = (n: number) => n.toLocaleString('en-US');
+export const counted = (n: number, noun: string) => `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
 export const seconds = (t: number, digits = 3) => `${(t / 1e6).toFixed(digits)} s`;
 export function duration(t: number): string {
   if (t < 1000) return `${Math.round(t)} µs`;
@@ -14,7 +15,7 @@ export function duration(t: number): string {
 export const scripted = 2 ** 40;
 const garbage = 2 ** 62; // kGarbageTag
 export const version = (id: number) =>
-  id === 0 ? 'nothing' : id === garbage ? 'garbage' : id >= scripted ? 'the first value' : `v${id}`;
+  id === 0 ? 'nothing' : id === garbage ? 'garbage' : id >= scripted ? 'the initial value' : `v${id}`;
 
 export function action(doc: Document, ops: Operations, i: number): string {
   const text = ops.texts.get(i);
@@ -22,7 +23,7 @@ export function action(doc: Document, ops: Operations, i: number): string {
   const key = doc.keys[ops.key[i]];
   const answered = ops.outcome[i] === Outcome.Ok;
   switch (ops.kind[i]) {
-    case Kind.Get: return `get ${key}` + (answered ? ` → ${version(ops.seen[i])}` : '');
+    case Kind.Get: return `get ${key}` + (answered ? ` → ${ops.seen[i] === 0 ? '(not found)' : version(ops.seen[i])}` : '');
     case Kind.Put: return `put ${key} = ${version(ops.id[i])}`;
     case Kind.Delete: return `delete ${key}`;
     default: return ops.refused[i] ? `cas ${key} refused, found ${version(ops.seen[i])}`
@@ -34,14 +35,13 @@ export function action(doc: Document, ops: Operations, i: number): string {
 export const copyPlace = (doc: Document) => (doc.unsure ? 'in the log' : 'on disk');
 
 export const client = (doc: Document, number: number) =>
-  number > doc.clients ? 'last check' : `client ${number}`;
+  number > doc.clients ? 'final check' : `client ${number}`;
 
 // Names of a node's background work, by WorkKind.
-export const workNames = ['writes tables', 'merges tables', 'writes a checkpoint', 'writes wait for merges',
-  'installs a snapshot', 'disk queue'];
+export const workNames = ['flush', 'compaction', 'checkpoint', 'write stall', 'snapshot install', 'disk queue'];
 
 const roles: Record<string, string> = {
-  peer: 'serves',
+  peer: 'serving',
 };
 // Names for a role, longest first. The caller uses the first that fits.
 export const roleNames = (role: Role) => [roleName(role), ...(role[3] === 'leader' ? ['leads'] : [])];

@@ -74,7 +74,7 @@ absl::StatusOr<std::vector<Axis>> AxesOf(const CompareOptions& options,
     if (absl::c_any_of(axes,
                        [&](const Axis& a) { return a.key == axis.key; })) {
       return absl::InvalidArgumentError(absl::StrCat(
-          axis.key, " is an axis twice: give all its values in one --axis"));
+          "duplicate axis ", axis.key, ": list all its values in one --axis"));
     }
     axes.push_back(std::move(axis));
   }
@@ -83,12 +83,12 @@ absl::StatusOr<std::vector<Axis>> AxesOf(const CompareOptions& options,
   for (const Axis& axis : axes) cells *= axis.values.size();
   if (axes.empty()) {
     return absl::InvalidArgumentError(
-        "nothing to compare: the scenario has no [matrix]; give "
-        "--axis storage.engine=btree,lsm");
+        "nothing to compare: the scenario has no [matrix]; add an option such "
+        "as --axis storage.engine=btree,lsm");
   }
   if (cells > kMaxCells) {
     return absl::InvalidArgumentError(absl::StrCat(
-        cells, " designs are too many to compare: at most ", kMaxCells));
+        "too many designs to compare: ", cells, " (max ", kMaxCells, ")"));
   }
   return axes;
 }
@@ -211,8 +211,8 @@ absl::StatusOr<std::size_t> FindBaseline(
     words.push_back(absl::StrCat(key, "=", value));
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("no design of this comparison has ",
-                   absl::StrJoin(words, " and "), " as the baseline needs"));
+      absl::StrCat("invalid baseline: no design in this comparison has ",
+                   absl::StrJoin(words, " and ")));
 }
 
 }  // namespace
@@ -221,9 +221,8 @@ absl::StatusOr<Axis> ParseAxis(const std::string& text) {
   const std::size_t equals = text.find('=');
   if (equals == std::string::npos || equals == 0 || equals + 1 == text.size()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("\"", text,
-                     "\" is not an axis: give KEY=A,B, such as "
-                     "storage.engine=btree,lsm"));
+        absl::StrCat("invalid axis \"", text,
+                     "\": expected KEY=A,B, such as storage.engine=btree,lsm"));
   }
   Axis axis{text.substr(0, equals), {}};
   std::size_t from = equals + 1;

@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/hash.h"
 #include "reports/compare/measure_history.h"
+#include "reports/report/check_labels.h"
 #include "sim/campaign/compare/tested.h"
 #include "sim/explain/liveness_words.h"
 #include "sim/explain/service_level_words.h"
@@ -199,8 +200,8 @@ void NoteUnmet(const JudgedRun& run, ComparedRun* compared) {
     if (result.status != RuleStatus::kUndecided || result.waiver) continue;
     if (IsOfCheck(result)) {
       const CheckResult& check = run.verdict.checks[result.evidence];
-      compared->unmet =
-          absl::StrCat(check.name, ": undecided, ", check.summary);
+      compared->unmet = absl::StrCat(reports::CheckLabelsOf(check).property,
+                                     ": undecided, ", check.summary);
       return;
     }
     if (Info(result.rule).kind == RuleKind::kExpectation ||

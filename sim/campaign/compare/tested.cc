@@ -73,7 +73,7 @@ std::string FaultsText(const Kinds& kinds, bool random) {
   for (const auto& [kind, count] : kinds) {
     parts.push_back(absl::StrCat(count, " ", NameOf(kind)));
   }
-  if (random) parts.push_back("random ones");
+  if (random) parts.push_back("random faults");
   return parts.empty() ? "none" : absl::StrJoin(parts, ", ");
 }
 
@@ -165,18 +165,19 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
   const std::string clients = value("workload.clients");
   std::string nodes = value("cluster.nodes");
   if (nodes.empty()) nodes = absl::StrCat(cells[0].scenario.cluster.nodes);
+  const std::string keys = value("workload.keys.count");
   const std::string sizes = value("workload.values");
   std::vector<std::string> lines = {
       absl::StrCat("Workload: ", clients,
                    clients == "1" ? " client" : " clients", ", pace ",
-                   value("workload.pace"), ", ", MixText(cells), " on ",
-                   value("workload.keys.count"), " keys, ",
+                   value("workload.pace"), ", ", MixText(cells), " on ", keys,
+                   keys == "1" ? " key, " : " keys, ",
                    sizes.empty() ? "" : absl::StrCat("values of ", sizes, ", "),
-                   value("run.length"), " a run."),
-      absl::StrCat("Hardware, simulated: ", nodes,
+                   value("run.length"), " per run."),
+      absl::StrCat("Simulated hardware: ", nodes,
                    nodes == "1" ? " node" : " nodes", ", disk ",
                    value("disk.device"), ", network ", value("network.profile"),
-                   ", one core a node."),
+                   ", one core per node."),
       absl::StrCat("Clocks: offset ", value("clocks.offset"), ", drift ",
                    value("clocks.drift"), "."),
       absl::StrCat(same ? "Faults planned for each run: "
@@ -189,12 +190,12 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
   }
   const std::string missing = NotTried(kinds_fired);
   if (!missing.empty()) {
-    lines.push_back(absl::StrCat("Not tried: ", missing, "."));
+    lines.push_back(absl::StrCat("Not tested: ", missing, "."));
   }
   if (IsPartlyIgnored(cells[0].scenario.expect)) {
     lines.push_back(
-        "Of [expect], violation, also, marks and survives do not apply, and "
-        "only --where can allow lost writes.");
+        "The [expect] keys violation, also, marks and survives are ignored. "
+        "Use --where to allow lost writes.");
   }
   return lines;
 }

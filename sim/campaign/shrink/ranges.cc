@@ -127,12 +127,13 @@ Tolerance ProbeTolerance(const Scenario& scenario, Prober* prober) {
 std::string RangeText(const TimeRange& range, Nanos written) {
   const bool earlier = range.first < written;
   if (range.to_the_end) {
-    return earlier ? absl::StrCat("any time from ", DurationText(range.first))
-                   : "any later time";
+    return earlier ? absl::StrCat("also fails at any time from ",
+                                  DurationText(range.first))
+                   : "also fails at any later time";
   }
-  if (!earlier && range.last <= written) return "to the millisecond";
-  return absl::StrCat("any time in ", DurationText(range.first), "..",
-                      DurationText(range.last));
+  if (!earlier && range.last <= written) return "fails only at this exact time";
+  return absl::StrCat("also fails at any time in ", DurationText(range.first),
+                      "..", DurationText(range.last));
 }
 
 }  // namespace wringer::sim

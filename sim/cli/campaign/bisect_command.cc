@@ -104,7 +104,7 @@ int JudgeAnswer(const BisectOptions& options, const sim::Ended& ended) {
   const bool died = ended.code >= 128 && ended.code != 128 + SIGKILL &&
                     ended.code != 128 + SIGTERM;
   if (ended.code != sim::kHeld && ended.code != sim::kFinding && !died) {
-    return Skip(absl::StrCat("ended with ", ended.code, ": no verdict"));
+    return Skip(absl::StrCat("exited with code ", ended.code, ": no verdict"));
   }
   const std::string expected = ExpectedViolation(options);
   std::vector<std::string> ids = ViolationsIn(ended.out);
@@ -123,7 +123,7 @@ int JudgeAnswer(const BisectOptions& options, const sim::Ended& ended) {
     return shown || died ? sim::kFinding : sim::kHeld;
   }
   if (ended.code == sim::kHeld) {
-    Err("wringer:   holds\n");
+    Err("wringer:   passes\n");
     return sim::kHeld;
   }
   if (!expected.empty() && !shown) ids.emplace_back(sim::kNotSeen);
@@ -131,8 +131,9 @@ int JudgeAnswer(const BisectOptions& options, const sim::Ended& ended) {
   const bool other = !options.violation.empty() &&
                      !absl::c_linear_search(ids, options.violation);
   if (other) {
-    return Skip(absl::StrCat("fails in another way than ", options.violation,
-                             ": ", absl::StrJoin(ids, ", ")));
+    return Skip(absl::StrCat("fails with a violation other than ",
+                             options.violation, ": ",
+                             absl::StrJoin(ids, ", ")));
   }
   Err(absl::StrCat("wringer:   fails: ", absl::StrJoin(ids, ", "), "\n"));
   if (!ids.empty()) Out(ids[0] + "\n");
@@ -283,7 +284,7 @@ class Search {
   int TryEnd(bool bad) {
     const std::string& revision = bad ? options_.bad : options_.good;
     Err(absl::StrCat("wringer: trying the ", bad ? "bad" : "good",
-                     " end, which should ", bad ? "fail\n" : "hold\n"));
+                     " revision, which should ", bad ? "fail\n" : "pass\n"));
     const sim::Ended out =
         Git(workshop_.tree(), {"checkout", "--quiet", "--detach", revision});
     if (!out.ok()) return FailTool(out.code);
@@ -303,15 +304,15 @@ class Search {
               sim::kNotSeen));
     }
     Complain(absl::StrCat(revision, code == sim::kCannotJudge
-                                        ? " cannot judge the scenario"
+                                        ? " gives no verdict for the scenario"
                                     : bad ? " does not fail"
-                                          : " fails already"),
-             "give other revisions or a --seed");
+                                          : " already fails"),
+             "choose other revisions, or specify --seed");
     return code == sim::kCannotJudge ? sim::kCannotJudge : sim::kUsage;
   }
 
   static int FailTool(int code) {
-    Complain(absl::StrCat("a step ended with ", code),
+    Complain(absl::StrCat("a bisection step exited with code ", code),
              "see its output above; there is no result");
     return sim::kToolFailed;
   }
@@ -369,7 +370,7 @@ class Search {
 int Bisect(const CommonOptions& common, const BisectOptions& options) {
   if (options.step) return Step(options);
   if (options.good.empty()) {
-    return Complain("bisect needs a revision in which the scenario passed",
+    return Complain("bisect requires a revision in which the scenario passed",
                     "give --good REV");
   }
   const auto scenario =
@@ -379,8 +380,8 @@ int Bisect(const CommonOptions& common, const BisectOptions& options) {
       options.seed || scenario->seed || std::getenv("WRINGER_SEED") != nullptr;
   if (!seeded) {
     return Complain(
-        "the scenario fixes no seed, so each revision would use a different "
-        "one",
+        "the scenario does not set a seed, so each revision would use a "
+        "different one",
         "give the --seed of a run that failed");
   }
   // Resolve names to commits, because HEAD means another commit in the

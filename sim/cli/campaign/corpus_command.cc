@@ -74,8 +74,9 @@ int List(const CommonOptions& common, const CorpusOptions& options) {
     Out(absl::StrCat("  ", SourceOf(seed), " seed ", sim::SeedText(seed.seed),
                      "   ", seed.why, "\n"));
   }
-  Out(absl::StrCat(corpus->regressions.size(), " regressions in ",
-                   options.folder, ", ", corpus->seeds.size(), " seeds in ",
+  Out(absl::StrCat(sim::Plural(corpus->regressions.size(), "regression"),
+                   " in ", options.folder, ", ",
+                   sim::Plural(corpus->seeds.size(), "seed"), " in ",
                    options.seeds_file, "\n"));
   return sim::kHeld;
 }
@@ -147,7 +148,7 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
     return Complain(
         absl::StrCat(file,
                      " passes and does not name the violation it once showed"),
-        "give it [regression] violation = \"safety/...\"");
+        "add [regression] violation = \"safety/...\"");
   }
   if (!options.force && ShowsAsExpected(scenario, seed, violation)) {
     Complain(
@@ -177,10 +178,11 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
     text = RegressionText(scenario, seed, violation, options.fixed_in);
   }
   const sim::ParseResult parsed = sim::ParseScenario(text, file);
-  if (!parsed.ok()) return Complain("the regression would not parse");
+  if (!parsed.ok())
+    return Complain("cannot parse the generated regression scenario");
   const sim::RunRecord now = sim::RunAndJudge({*parsed.scenario, seed, ""});
   if (now.verdict == RunVerdict::kInconclusive && !options.force) {
-    Complain(absl::StrCat(file, " proves nothing: ", now.summary),
+    Complain(absl::StrCat(file, " is inconclusive: ", now.summary),
              "a regression must test something; add it anyway with --force");
     return sim::kInconclusive;
   }
@@ -195,8 +197,8 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
   const std::string target = absl::StrCat(options.folder, "/", name, ".toml");
   std::error_code error;
   if (fs::exists(target, error)) {
-    return Complain(absl::StrCat(target, " exists already"),
-                    "give another --name");
+    return Complain(absl::StrCat(target, " already exists"),
+                    "choose another --name");
   }
   fs::create_directories(options.folder, error);
   const absl::Status written = sim::WriteFile(target, text);
@@ -209,7 +211,8 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
 
 int Add(const CommonOptions& common, const CorpusOptions& options) {
   if (options.files.empty()) {
-    return Complain("corpus add needs a file", "give a scenario or a capsule");
+    return Complain("corpus add requires a file",
+                    "give a scenario or a capsule");
   }
   if (common.json && options.files.size() > 1) {
     return Complain("corpus add --json takes one file at a time");
@@ -336,8 +339,9 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
       open > 0 ? absl::StrCat(", ", open, " inconclusive") : "",
       corpus->seeds.empty()
           ? ""
-          : absl::StrCat("; ", showing, " of ", corpus->seeds.size(),
-                         " seeds still show their recorded violation"),
+          : absl::StrCat("; ", showing, " of ",
+                         sim::Plural(corpus->seeds.size(), "seed"),
+                         " still failing with the recorded violation"),
       "\n"));
   return code;
 }
@@ -347,7 +351,8 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
 bool SourcesExist(const Corpus& corpus) {
   for (const CorpusSeed& seed : corpus.seeds) {
     if (corpus.sources.count(SourceOf(seed)) > 0) continue;
-    Complain(absl::StrCat("cannot find ", seed.scenario, ", which has seeds"),
+    Complain(absl::StrCat("cannot find ", seed.scenario,
+                          ", which the seeds file refers to"),
              "run this in the directory where they were added; if the scenario "
              "was deleted, --force drops them");
     return false;
@@ -375,7 +380,7 @@ int Prune(const CommonOptions& common, const CorpusOptions& options) {
     if (keep) return false;
     dropped.push_back(absl::StrCat(
         SourceOf(seed), " seed ", sim::SeedText(seed.seed), ": ",
-        run == runs->end() ? "its scenario is gone" : "no longer shows ",
+        run == runs->end() ? "scenario not found" : "no longer shows ",
         run == runs->end() ? "" : seed.why));
     return true;
   });
@@ -398,8 +403,8 @@ int Prune(const CommonOptions& common, const CorpusOptions& options) {
   for (const std::string& one : dropped) {
     Out(absl::StrCat("  dropped ", one, "\n"));
   }
-  Out(absl::StrCat(gone, " of ", before,
-                   " seeds dropped; regressions are never pruned\n"));
+  Out(absl::StrCat(gone, " of ", sim::Plural(before, "seed"),
+                   " dropped; regressions are never pruned\n"));
   return sim::kHeld;
 }
 
@@ -409,13 +414,14 @@ int CorpusTool(const CommonOptions& common, const CorpusOptions& options) {
   if (options.verb == "add") return Add(common, options);
   if (!options.files.empty() || options.seed) {
     return Complain("only `corpus add` takes files and --seed",
-                    "name the corpus with --dir DIR and --seeds-file FILE");
+                    "specify the corpus with --dir DIR and --seeds-file FILE");
   }
   if (options.verb == "list") return List(common, options);
   if (options.verb == "verify") return Verify(common, options);
   if (options.verb == "prune") return Prune(common, options);
-  return Complain(absl::StrCat("unknown verb \"", options.verb, "\" of corpus"),
-                  "known: list, add, verify, prune");
+  return Complain(
+      absl::StrCat("unknown corpus subcommand \"", options.verb, "\""),
+      "known: list, add, verify, prune");
 }
 
 }  // namespace wringer::cli

@@ -55,7 +55,7 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
         !absl::c_linear_search(scenario->tags, "regression")) {
       Complain(
           absl::StrCat(entry.path, " expects ", *scenario->expect.violation,
-                       ", so it passes while the bug is there"),
+                       ", so it passes while the bug is present"),
           absl::StrCat("move it out of the directory, then run `",
                        sim::ProgramName(), " corpus add FILE`"));
       return false;
@@ -209,7 +209,7 @@ std::string RegressionText(const sim::Scenario& scenario, std::uint64_t seed,
   for (const Slice line : absl::StrSplit(scenario.about, '\n')) {
     absl::StrAppend(&text, line.empty() ? "#" : "# ", line, "\n");
   }
-  absl::StrAppend(&text, "# What must not come back: ", violation, ".\n");
+  absl::StrAppend(&text, "# Regression test for ", violation, ".\n");
   return absl::StrCat(text, sim::DumpScenario(regression, seed));
 }
 

@@ -88,7 +88,7 @@ class Examination {
       Out(style_.Paint(reports::Color::kGood, "PASS") + "\n");
     } else {
       Out(style_.Paint(reports::Color::kBad, "FAIL") +
-          "   do not trust its verdicts until this is fixed\n");
+          "   do not trust this build's verdicts until this is fixed\n");
     }
     return code_;
   }
@@ -122,7 +122,7 @@ int Doctor(const CommonOptions& common, const DoctorOptions& options) {
   Examination examination(common);
   examination.Add(sim::BuildFacts());
   examination.Add(sim::MachineFacts());
-  examination.Begin("one run, twice");
+  examination.Begin("repeating a run");
   examination.Add(sim::CheckRepeat());
   examination.Begin("stored digests");
   examination.Add(sim::CheckStoredDigests());
@@ -134,8 +134,8 @@ int Doctor(const CommonOptions& common, const DoctorOptions& options) {
   examination.Add(sim::CheckWorkers());
   examination.Add(CheckGuests());
   if (options.deep) {
-    Err("wringer: --deep builds four trees (build/release, build/matrix/*) and "
-        "runs the gallery in each;\n"
+    Err("wringer: --deep builds four configurations (build/release, "
+        "build/matrix/*) and runs the gallery in each;\n"
         "         the first time that takes as long as four full builds\n");
     examination.Add(sim::CheckMatrix());
   }

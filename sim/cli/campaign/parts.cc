@@ -75,7 +75,7 @@ int CheckPartFlags(const sim::PartFlags& flags, bool resumes) {
           "omit --part, or the other two");
     }
     if (!resumes) {
-      return Complain("--part needs --resume RESULTS",
+      return Complain("--part requires --resume RESULTS",
                       "--runner and --parts create this directory");
     }
     const auto part = sim::ParsePart(flags.part);
@@ -83,22 +83,23 @@ int CheckPartFlags(const sim::PartFlags& flags, bool resumes) {
   }
   const bool local = flags.runner.empty() || flags.runner == "local";
   if (!flags.hosts.empty() && flags.runner != "parallel") {
-    return Complain("--sshlogin needs --runner parallel");
+    return Complain("--sshlogin requires --runner parallel");
   }
   if (flags.parts == 0 && !local) {
-    return Complain(absl::StrCat("--runner ", flags.runner, " needs --parts N"),
-                    "N is the number of jobs; each uses one processor, or -j");
+    return Complain(
+        absl::StrCat("--runner ", flags.runner, " requires --parts N"),
+        "N is the number of jobs; each uses one CPU unless -j is given");
   }
   if (flags.parts > kMaxParts) {
-    return Complain(absl::StrCat("--parts: at most ", kMaxParts));
+    return Complain(absl::StrCat("--parts must be at most ", kMaxParts));
   }
   if (flags.runner == "slurm" && !sim::IsOnPath("sbatch")) {
-    return Complain("--runner slurm needs the program sbatch",
+    return Complain("--runner slurm requires sbatch",
                     "start this on a machine of the Slurm cluster, or install "
                     "the package slurm-client");
   }
   if (flags.runner == "parallel" && !sim::IsOnPath("parallel")) {
-    return Complain("--runner parallel needs GNU parallel",
+    return Complain("--runner parallel requires GNU parallel",
                     "install the package parallel, or use --runner local");
   }
   return sim::kHeld;
@@ -123,9 +124,9 @@ int RunOnePart(const CommonOptions& common, const sim::PartFlags& flags,
   if (!ran.ok()) return FailTool(ran);
   if (interrupted != 0) return sim::kInterrupted;
   if (!campaign->lost().empty()) {
-    return FailTool(absl::UnavailableError(
-        absl::StrCat("the workers of ", campaign->lost().size(),
-                     " runs were killed from outside twice (out of memory?)")));
+    return FailTool(absl::UnavailableError(absl::StrCat(
+        sim::Plural(campaign->lost().size(), "run"),
+        " lost: the worker was killed externally twice (out of memory?)")));
   }
   const absl::Status ended = campaign->EndPart();
   if (!ended.ok()) return FailTool(ended);
@@ -206,7 +207,7 @@ void ComplainOfMissing(const std::vector<sim::Part>& missing,
   absl::StrAppend(&help, "\n    ", divided.collect);
   Complain(absl::StrCat(missing.size(), " of ", missing[0].count,
                         missing.size() == 1 ? " parts has" : " parts have",
-                        " not ended: ", absl::StrJoin(numbers, ", "),
+                        " not finished: ", absl::StrJoin(numbers, ", "),
                         EndOfLog(*divided.results, missing[0])),
            help);
 }

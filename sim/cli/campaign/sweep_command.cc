@@ -273,7 +273,7 @@ class Sweep {
         return Complain(
             "--baseline is the resumed sweep itself, so it would accept every "
             "failure",
-            "omit --baseline: --resume uses that of the first start");
+            "omit --baseline: --resume uses the original baseline");
       }
     }
     if (!CanWriteTo(options_.junit, "--junit") ||
@@ -368,9 +368,9 @@ class Sweep {
     absl::StrAppend(&line, count, parts > 0 ? " part" : " worker",
                     count == 1 ? "\n" : "s\n");
     if (campaign_->resumed() > 0) {
-      absl::StrAppend(&line, "  continues after ",
-                      sim::CountText(campaign_->resumed()),
-                      " completed runs in ", results_->path(), "\n");
+      absl::StrAppend(&line, "  resuming after ",
+                      sim::Plural(campaign_->resumed(), "completed run"),
+                      " in ", results_->path(), "\n");
     }
     Out(line);
   }
@@ -399,7 +399,8 @@ class Sweep {
       }
     }
     replays.resize(std::min(replays.size(), kVerifiedKinds));
-    std::uint64_t left = 1 + tally.passed() / kPassedRunsPerReplay;
+    std::uint64_t left =
+        1 + (tally.passed() + tally.expected) / kPassedRunsPerReplay;
     for (auto run = passed_.rbegin(); run != passed_.rend() && left > 0;
          ++run, --left) {
       const auto& [seed, path] = run->first;

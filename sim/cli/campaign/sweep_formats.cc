@@ -135,6 +135,10 @@ reports::JUnitCase CaseOf(const sim::SweepOutcome& o,
   c.real_ns = ran->second.real_ns;
   c.properties = {{"runs", absl::StrCat(ran->second.runs)},
                   {"failed", absl::StrCat(ran->second.failed)}};
+  if (ran->second.expected > 0) {
+    c.properties.push_back(
+        {"expected_violations", absl::StrCat(ran->second.expected)});
+  }
   if (const auto listed = BlamedKind(o, planned.path)) {
     const sim::FailureKind& kind = listed->kind;
     c.failure = absl::StrCat(kind.violation, ": ", kind.summary);
@@ -144,9 +148,10 @@ reports::JUnitCase CaseOf(const sim::SweepOutcome& o,
     c.properties.push_back({"digest", absl::StrFormat("%016x", kind.digest)});
     c.properties.push_back({"fingerprint", kind.fingerprint});
   } else if (ran->second.inconclusive > 0) {
-    c.skipped = absl::StrCat(ran->second.inconclusive, " inconclusive runs");
+    c.skipped =
+        absl::StrCat(sim::Plural(ran->second.inconclusive, "inconclusive run"));
   } else if (o.SettingNeverHeld()) {
-    c.skipped = "a --set applied to no run";
+    c.skipped = "a --set option was not applied in any run";
   } else {
     for (const std::string& gap : NotTested(o)) {
       if (absl::StartsWith(gap, planned.path + ": ")) c.skipped = gap;
@@ -181,7 +186,7 @@ reports::JUnitCase SelfTestCase(const sim::SweepOutcome& o) {
   for (const sim::Part& part : o.missing) {
     absl::StrAppend(&c.failure_text, "part ", part.number, " is missing\n");
   }
-  if (o.tally->runs == 0) c.failure_text += "0 runs prove nothing\n";
+  if (o.tally->runs == 0) c.failure_text += "no runs were executed\n";
   // CI systems show skipped cases as a success, but such a sweep is none.
   if (c.failure_text.empty() && o.exit_code() == sim::kInconclusive) {
     c.failure_text =
@@ -209,7 +214,7 @@ std::string SweepJson(const sim::SweepOutcome& o) {
   json.Field("exit_code", std::int64_t{o.exit_code()});
   json.Field("runs", t.runs).Field("resumed", o.resumed);
   json.Field("failed", t.failed).Field("inconclusive", t.inconclusive);
-  json.Field("untested", t.untested);
+  json.Field("untested", t.untested).Field("expected_violations", t.expected);
   json.Field("events", t.events).Field("operations", t.operations);
   json.Field("simulated_ns", t.simulated_ns);
   WriteKinds(o, &json);
@@ -235,7 +240,7 @@ std::string SweepMarkdown(const sim::SweepOutcome& o) {
   const Tally& t = *o.tally;
   std::string text =
       absl::StrCat("### wringer sweep: ", SweepVerdict(o), "\n\n",
-                   sim::CountText(t.runs), " runs, ", SweepCounts(o), "; ",
+                   sim::Plural(t.runs, "run"), ", ", SweepCounts(o), "; ",
                    SweepSpeed(o), "; build ", sim::Build().commit, "\n");
   for (const std::string& gap : NotTested(o)) {
     absl::StrAppend(&text, "\nNot tested: ", gap, "\n");
@@ -244,7 +249,7 @@ std::string SweepMarkdown(const sim::SweepOutcome& o) {
     absl::StrAppend(&text, "\nNote: ", caveat, "\n");
   }
   if (!o.kinds.empty()) {
-    absl::StrAppend(&text, "\n| | kind | seen | what | to reproduce |\n",
+    absl::StrAppend(&text, "\n| | bucket | seen | summary | to reproduce |\n",
                     "|---|---|---|---|---|\n");
   }
   const std::size_t shown = std::min(o.kinds.size(), kMarkdownKinds);

@@ -73,8 +73,8 @@ std::string FunctionsText(const sim::Tally& tally, bool verbose) {
                             sim::CountText(package.functions), name);
     }
     if (shown < own.size()) {
-      absl::StrAppend(&text, "          -v lists ", own.size() - shown,
-                      " more packages\n");
+      absl::StrAppend(&text, "          -v lists ",
+                      sim::Plural(own.size() - shown, "more package"), "\n");
     }
   }
   return text;

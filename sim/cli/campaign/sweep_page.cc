@@ -45,7 +45,7 @@ std::string PageHeader(const sim::SweepOutcome& o) {
                            : code == sim::kHeld
                                ? "<span class=\"flag\">\u2713 PASS</span>"
                            : code == sim::kInconclusive
-                               ? "<span class=\"flag\">? NO VERDICT</span>"
+                               ? "<span class=\"flag\">? INCONCLUSIVE</span>"
                                : "<span class=\"flag fail\">\u2717 FAIL</span>";
   const sim::Tally& t = *o.tally;
   const std::vector<std::string> never = t.NeverChecked();
@@ -58,13 +58,11 @@ std::string PageHeader(const sim::SweepOutcome& o) {
       "<header>\n<p class=\"ids\">", InTag("span", ScenariosOf(o)), " ",
       InTag("span", sim::BuildLine()), "</p>\n<div class=\"verdict\">", flag,
       InTag("h1", head), "\n",
-      InTag("p", absl::StrCat(sim::CountText(t.runs), " runs: ", SweepCounts(o),
+      InTag("p", absl::StrCat(sim::Plural(t.runs, "run"), ": ", SweepCounts(o),
                               ". ", SweepSpeed(o), ".")),
-      never.empty()
-          ? ""
-          : InTag("p", absl::StrCat("Not checked, because no run had anything "
-                                    "to check: ",
-                                    absl::StrJoin(never, ", "), ".")),
+      never.empty() ? ""
+                    : InTag("p", absl::StrCat("Not tested in any run: ",
+                                              absl::StrJoin(never, ", "), ".")),
       "</div>\n<div class=\"repro\">", InTag("span", "Repeat"),
       InTag("code", o.command), "</div>\n</header>\n");
 }
@@ -96,7 +94,7 @@ std::string KindRow(const sim::SweepOutcome& o, const ComparedKind& listed,
     absl::StrAppend(&out, "<br>", HtmlEscaped(line));
   }
   if (kind.examples.size() > 1) {
-    out += "<details><summary>Examples, the most severe first</summary><ol>";
+    out += "<details><summary>Examples, most severe first</summary><ol>";
     for (const sim::FailureExample& one : kind.examples) {
       absl::StrAppend(&out, "<li>", HtmlEscaped(one.summary), "<br>",
                       InTag("code", ReplayOf(o, {one.seed, one.scenario})),
@@ -164,7 +162,7 @@ std::string SelfTest(const sim::SweepOutcome& o) {
                                  " had a different digest."));
   }
   if (lines.empty()) return "";
-  std::string out = "<section><h2>The sweep itself has problems</h2>\n<ul>\n";
+  std::string out = "<section><h2>Problems with the sweep</h2>\n<ul>\n";
   for (const std::string& line : lines) {
     absl::StrAppend(&out, InTag("li", line), "\n");
   }
@@ -207,7 +205,7 @@ std::string RarePaths(const sim::SweepOutcome& o) {
   absl::StrAppend(&out, "</tbody></table>\n");
   if (!missing.empty()) {
     absl::StrAppend(&out, "<details><summary>", missing.size(), " of ",
-                    possible, " paths were not reached</summary>",
+                    possible, " probes not reached</summary>",
                     InTag("p", absl::StrJoin(missing, ", ")), "</details>\n");
   }
   return absl::StrCat(out, "</section>\n");

@@ -250,10 +250,9 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
       std::error_code error;
       if (file == sim::kSwarmPath || std::filesystem::exists(file, error))
         continue;
-      return absl::NotFoundError(
-          absl::StrCat("\"", file,
-                       "\" is part of this sweep, but is not found; bring it "
-                       "back, or begin a new sweep"));
+      return absl::NotFoundError(absl::StrCat(
+          "file not found: \"", file,
+          "\" is part of this sweep; restore it, or start a new sweep"));
     }
   }
   const auto flag = [&](const char* name) {

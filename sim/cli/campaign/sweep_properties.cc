@@ -1,6 +1,7 @@
 #include "sim/cli/campaign/sweep_properties.h"
 
 #include <algorithm>
+#include <tuple>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -8,6 +9,7 @@
 #include "reports/render/html_text.h"
 #include "reports/report/figures.h"
 #include "sim/cli/campaign/sweep_report.h"
+#include "sim/explain/report/program.h"
 #include "sim/explain/run_and_judge.h"
 #include "sim/verdict/rules/rules.h"
 
@@ -26,23 +28,28 @@ struct PropertyRow {
                                   Slice(name).find(sim::kSometimesPrefix) == 0);
   }
   const char* status() const {
-    return fails() ? "failing" : results.passed == 0 ? "untested" : "passing";
+    if (fails()) return "failing";
+    if (results.allowed > 0) return "allowed";
+    return results.passed == 0 ? "untested" : "passing";
   }
 };
 
 std::vector<PropertyRow> PropertyRows(const sim::Tally& tally) {
   std::vector<PropertyRow> rows;
   for (const auto& [name, results] : tally.properties) {
-    PropertyRow row{name, "", results,
-                    tally.runs - results.passed - results.failed};
+    PropertyRow row{
+        name, "", results,
+        tally.runs - results.passed - results.failed - results.allowed};
     for (std::size_t i = 0; i < sim::kRuleCount; ++i) {
       const sim::RuleInfo& rule = Info(sim::Rule(i));
-      if (rule.id == name) row.guarantee = std::string(rule.guarantee);
+      if (rule.id == name)
+        row.guarantee = absl::StrCat("requires that ", rule.guarantee);
     }
     rows.push_back(std::move(row));
   }
   std::ranges::stable_sort(rows, {}, [](const PropertyRow& row) {
-    return std::pair(!row.fails(), row.results.passed > 0);
+    return std::tuple(!row.fails(), row.results.allowed == 0,
+                      row.results.passed > 0);
   });
   return rows;
 }
@@ -80,7 +87,7 @@ std::string CoverageChart(const sim::CoverageCurve& curve, std::uint64_t runs) {
       "H", kRight, "\"/><path class=\"curve\" d=\"", path, "H", kRight, "\"/>",
       label(kLeft - 6, kTop + 4, reports::CountText(items)),
       label(kLeft - 6, kBottom + 4, "0"),
-      label(kRight, kBottom + 16, reports::CountText(runs) + " runs"), "</svg>",
+      label(kRight, kBottom + 16, sim::Plural(runs, "run")), "</svg>",
       reports::InTag("figcaption", caption), "</figure>\n");
 }
 
@@ -93,6 +100,7 @@ std::string PropertiesHtml(const sim::SweepOutcome& o) {
       "<section class=\"kinds properties\"><h2 id=\"properties\">Properties"
       "</h2>\n<table aria-labelledby=\"properties\"><thead><tr><th>status</th>"
       "<th>rule or assertion</th><th>runs passed</th><th>failed</th>"
+      "<th>violated but allowed</th>"
       "<th>untested</th><th>examples</th></tr></thead><tbody>\n";
   for (const PropertyRow& row : PropertyRows(*o.tally)) {
     absl::StrAppend(&out, row.fails() ? "<tr class=\"bad\">" : "<tr>",
@@ -100,6 +108,7 @@ std::string PropertiesHtml(const sim::SweepOutcome& o) {
                     " ", InTag("span", row.guarantee), "</td>",
                     InTag("td", reports::CountText(row.results.passed)),
                     InTag("td", reports::CountText(row.results.failed)),
+                    InTag("td", reports::CountText(row.results.allowed)),
                     InTag("td", reports::CountText(row.untested)), "<td>",
                     ExampleHtml(o, "fails:", row.results.first_failed),
                     ExampleHtml(o, "passes:", row.results.first_passed),
@@ -112,15 +121,16 @@ std::string PropertiesMarkdown(const sim::SweepOutcome& o) {
   if (o.tally->properties.empty()) return "";
   std::string out =
       "\n<details><summary>Properties</summary>\n\n"
-      "| status | rule or assertion | runs passed | failed | untested | "
-      "example seed |\n|---|---|---|---|---|---|\n";
+      "| status | rule or assertion | runs passed | failed | violated but "
+      "allowed | untested | "
+      "example seed |\n|---|---|---|---|---|---|---|\n";
   for (const PropertyRow& row : PropertyRows(*o.tally)) {
     const auto& example = row.results.first_failed ? row.results.first_failed
                                                    : row.results.first_passed;
     absl::StrAppend(&out, "| ", row.status(), " | ",
                     absl::StrReplaceAll(row.name, {{"|", "\\|"}, {"<", "\\<"}}),
                     " | ", row.results.passed, " | ", row.results.failed, " | ",
-                    row.untested, " | ",
+                    row.results.allowed, " | ", row.untested, " | ",
                     example ? sim::SeedName(example->first) : "", " |\n");
   }
   return out + "\n</details>\n";
@@ -137,7 +147,7 @@ void WriteProperties(const sim::SweepOutcome& o, reports::JsonWriter* json) {
     json->Object().Field("name", row.name).Field("status", row.status());
     json->Field("passed", row.results.passed)
         .Field("failed", row.results.failed);
-    json->Field("untested", row.untested);
+    json->Field("allowed", row.results.allowed).Field("untested", row.untested);
     example("passing_example", row.results.first_passed);
     example("failing_example", row.results.first_failed);
     json->End();
@@ -158,10 +168,10 @@ std::string CoverageHtml(const sim::Tally& tally) {
   }
   if (charts.empty()) return "";
   return absl::StrCat(
-      "<section class=\"kinds\"><h2>Coverage over time</h2>\n<p class=\"note\">"
-      "Runs are in the order of their seeds. If a curve still rises at its "
-      "end, "
-      "a longer sweep will reach more.</p>\n<div class=\"coverage\">",
+      "<section class=\"kinds\"><h2>Coverage over time</h2>\n"
+      "<p class=\"note\">Runs are ordered by seed. If a curve is still rising "
+      "at the end, a longer sweep will cover more.</p>\n"
+      "<div class=\"coverage\">",
       charts, "</div></section>\n");
 }
 

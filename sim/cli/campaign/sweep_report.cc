@@ -48,7 +48,7 @@ std::string CountsLine(const sim::SweepOutcome& o) {
                                   ClockText(o.real_ns), ", ", SweepCounts(o));
   if (o.resumed > 0) {
     absl::StrAppend(&line, "; ", sim::CountText(o.resumed),
-                    " were done before");
+                    " completed earlier");
   }
   return line + "\n";
 }
@@ -56,7 +56,7 @@ std::string CountsLine(const sim::SweepOutcome& o) {
 std::string SpeedLines(const sim::SweepOutcome& o) {
   const Tally& t = *o.tally;
   return absl::StrFormat(
-      " speed    %s; %s operations a simulated s\n"
+      " speed    %s; %s operations per simulated second\n"
       " cpu      %s per run\n",
       SweepSpeed(o), sim::CountText(Per(t.operations, t.simulated_ns, kSecond)),
       sim::DurationText(t.cpu_ns / std::int64_t(t.runs)));
@@ -85,10 +85,10 @@ std::string SitesLine(const sim::SweepOutcome& o) {
   for (const auto& [site, faults] : sites) {
     if (faults == 0) missed.push_back(site);
   }
-  return absl::StrCat(" sites    ", "faults injected at ",
-                      sites.size() - missed.size(), " of ", sites.size(),
-                      missed.empty() ? "" : "   not yet: " + SomeOf(missed),
-                      "\n");
+  return absl::StrCat(
+      " sites    ", sites.size() - missed.size(), " of ",
+      sim::Plural(sites.size(), "fault injection site"), " covered",
+      missed.empty() ? "" : "   not covered: " + SomeOf(missed), "\n");
 }
 
 std::string MarksLine(const sim::SweepOutcome& o) {
@@ -99,16 +99,16 @@ std::string MarksLine(const sim::SweepOutcome& o) {
   std::string line = absl::StrCat(" probes   ", possible - missing.size(),
                                   " of ", possible, " reached");
   if (!missing.empty()) {
-    absl::StrAppend(&line, "   not: ", SomeOf(missing));
+    absl::StrAppend(&line, "   not reached: ", SomeOf(missing));
   }
   return line + "\n";
 }
 
-// "a 12, b 7 +3": the first entries of `counts`, in their order.
+// "a (12 runs), b (7 runs) +3": the first entries of `counts`, in their order.
 std::string CountsText(const sim::NamedCounts& counts) {
   std::vector<std::string> texts;
   for (const auto& [name, count] : counts) {
-    texts.push_back(absl::StrCat(name, " ", sim::CountText(count)));
+    texts.push_back(absl::StrCat(name, " (", sim::Plural(count, "run"), ")"));
   }
   return SomeOf(texts);
 }
@@ -126,13 +126,13 @@ std::string ChecksLine(const sim::SweepOutcome& o) {
   std::string text = absl::StrCat(" rules    ", tested.size(), " of ",
                                   o.tally->checks.size(), " tested");
   if (!tested.empty() && tested[0].second < o.tally->runs) {
-    absl::StrAppend(&text, "; in the fewest runs: ", CountsText(tested));
+    absl::StrAppend(&text, "; least tested: ", CountsText(tested));
   }
   sim::NamedCounts waivers(o.tally->waivers.begin(), o.tally->waivers.end());
   if (waivers.empty()) return text + "\n";
   std::ranges::stable_sort(waivers, std::greater<>(),
                            [](const auto& one) { return one.second; });
-  return absl::StrCat(text, "\n waivers  in runs: ", CountsText(waivers), "\n");
+  return absl::StrCat(text, "\n waivers  ", CountsText(waivers), "\n");
 }
 
 // The rules that no run has tested.
@@ -140,6 +140,13 @@ std::string UntestedLine(const sim::SweepOutcome& o) {
   const auto never = o.tally->NeverChecked();
   if (never.empty()) return "";
   return absl::StrCat(" untested ", absl::StrJoin(never, ", "), "\n");
+}
+
+std::string AllowedLine(const sim::SweepOutcome& o) {
+  const auto allowed = o.tally->OnlyAllowed();
+  if (allowed.empty()) return "";
+  return absl::StrCat(" allowed  violations of ", absl::StrJoin(allowed, ", "),
+                      "\n");
 }
 
 std::string CaveatLines(const sim::SweepOutcome& o) {
@@ -170,14 +177,14 @@ std::string ResultsLine(const sim::SweepOutcome& o) {
   std::string text;
   if (!o.folder.empty()) absl::StrAppend(&text, " results  ", o.folder, "\n");
   if (!o.baseline.empty()) {
-    absl::StrAppend(&text, " against  ", o.baseline, ": ",
+    absl::StrAppend(&text, " baseline ", o.baseline, ": ",
                     o.Count(KindStatus::kNew), " new, ",
                     o.Count(KindStatus::kOngoing), " ongoing, ",
                     o.Count(KindStatus::kGone), " gone\n");
   }
   if (o.torn > 0) {
     absl::StrAppend(&text, " torn     ", sim::Plural(o.torn, "record"),
-                    " cut off, for example by a kill, and ignored\n");
+                    " truncated and ignored, for example after a kill\n");
   }
   return text;
 }
@@ -186,9 +193,9 @@ std::string ResultsLine(const sim::SweepOutcome& o) {
 // Returns "" if the rule is unknown, for example because the run hung.
 std::string SignatureText(const sim::FailureKind& kind) {
   if (kind.rule.empty()) return "";
-  std::string text = absl::StrCat("rule: ", kind.rule);
-  if (!kind.role.empty()) absl::StrAppend(&text, "; ", kind.role);
-  if (!kind.phase.empty()) absl::StrAppend(&text, "; ", kind.phase);
+  std::string text = absl::StrCat("detected by: ", kind.rule);
+  if (!kind.role.empty()) absl::StrAppend(&text, "; node role: ", kind.role);
+  if (!kind.phase.empty()) absl::StrAppend(&text, "; phase: ", kind.phase);
   return text + "\n";
 }
 
@@ -220,19 +227,21 @@ std::string KindText(const sim::SweepOutcome& o, const ComparedKind& listed,
   return text;
 }
 
-// The verdict for a sweep in which nothing failed and every run has a verdict,
-// but something was not tested.
-// The violation that all scenarios expect; "" if there is no such one.
-std::string CommonExpectation(const sim::SweepOutcome& o) {
+// The violation that all runs show as expected, in words.
+std::string ExpectationText(const sim::SweepOutcome& o) {
   std::set<std::string> ids;
   for (const sim::PlannedScenario& planned : o.plan->scenarios()) {
     ids.insert(planned.scenario.expect.violation.value_or(""));
   }
-  return ids.size() == 1 ? *ids.begin() : "";
+  return ids.size() == 1 ? *ids.begin()
+                         : "the violation that its scenario expects";
 }
 
+// The verdict for a sweep in which nothing failed and every run has a verdict,
+// but something was not tested.
 std::string UntestedVerdict(const sim::SweepOutcome& o) {
-  if (o.SettingNeverHeld()) return "INCONCLUSIVE   a --set applied to no run";
+  if (o.SettingNeverHeld())
+    return "INCONCLUSIVE   a --set option was not applied in any run";
   const std::size_t scenarios = o.plan->scenarios().size();
   if (!o.untested.empty()) {
     return o.untested.size() == scenarios
@@ -273,7 +282,7 @@ std::string SelfTestText(const sim::SweepOutcome& o, const Style& style) {
                     " within the budget\n");
   }
   for (const std::string& gap : NotTested(o)) {
-    absl::StrAppend(&text, "  ", style.Paint(Color::kWarn, "!"), " no test  ",
+    absl::StrAppend(&text, "  ", style.Paint(Color::kWarn, "!"), " untested ",
                     gap, "\n");
   }
   const std::string sign = style.Paint(Color::kBad, style.Sign("\u2717", "x"));
@@ -288,23 +297,23 @@ std::string SelfTestText(const sim::SweepOutcome& o, const Style& style) {
   }
   for (const std::string& fault : o.never_fired) {
     absl::StrAppend(&text, "  ", sign, " fault    ", fault,
-                    " was planned, but fired in no run\n");
+                    " was planned, but never fired\n");
   }
   for (const std::string& name : o.unstable) {
     absl::StrAppend(&text, "  ", sign, " not deterministic  ", name,
                     ": a second run had a different digest\n");
   }
   for (const sim::PlannedRun& run : o.lost) {
-    absl::StrAppend(&text, "  ", sign, " lost     ",
-                    o.plan->scenarios()[run.scenario].path, " seed ",
-                    sim::SeedText(run.seed),
-                    ": its record is missing, or its worker was killed from "
-                    "outside twice (out of "
-                    "memory?); --resume tries again\n");
+    absl::StrAppend(
+        &text, "  ", sign, " lost     ", o.plan->scenarios()[run.scenario].path,
+        " seed ", sim::SeedText(run.seed),
+        ": its record is missing, or its worker was killed externally twice "
+        "(out of memory?); --resume tries again\n");
   }
   for (const sim::Part& part : o.missing) {
     absl::StrAppend(&text, "  ", sign, " part    ", part.number, "/",
-                    part.count, " did not end: some of its runs are missing\n");
+                    part.count,
+                    " did not finish: some of its runs are missing\n");
   }
   return text;
 }
@@ -321,6 +330,9 @@ std::string SweepCounts(const sim::SweepOutcome& o) {
   absl::StrAppend(&text, ", ", sim::CountText(t.inconclusive), " inconclusive");
   if (t.untested > 0) {
     absl::StrAppend(&text, ", ", sim::CountText(t.untested), " untested");
+  }
+  if (t.expected > 0) {
+    absl::StrAppend(&text, ", ", sim::Plural(t.expected, "expected violation"));
   }
   return text;
 }
@@ -346,8 +358,8 @@ std::vector<std::string> NotTested(const sim::SweepOutcome& o) {
   for (const std::string& path : o.untested) {
     const sim::ScenarioTally& scenario = o.tally->scenarios.at(path);
     texts.push_back(absl::StrCat(path, ": ", sim::Plural(scenario.runs, "run"),
-                                 scenario.runs == 1 ? " proves" : " prove",
-                                 " nothing; ", scenario.untested_because));
+                                 " tested nothing; ",
+                                 scenario.untested_because));
   }
   for (const std::string& mutant : o.unreached) {
     texts.push_back(
@@ -355,7 +367,7 @@ std::vector<std::string> NotTested(const sim::SweepOutcome& o) {
   }
   for (const auto& [setting, changed] : o.changed_settings) {
     texts.push_back(
-        absl::StrCat("`--set ", setting, "` held in ", o.sampled - changed,
+        absl::StrCat("`--set ", setting, "` applied in ", o.sampled - changed,
                      " of ", o.sampled < o.tally->runs ? "the first " : "",
                      sim::Plural(o.sampled, "run"),
                      "; the swarm changed it to fit the generated design"));
@@ -399,7 +411,7 @@ std::string SweepVerdict(const sim::SweepOutcome& o) {
     case sim::kSelfTestFailed:
       return "FAIL   self-test: see the ✗ above";
     case sim::kInconclusive:
-      if (o.tally->runs == 0) return "FAIL   0 runs prove nothing";
+      if (o.tally->runs == 0) return "FAIL   no runs were executed";
       if (o.unfinished)
         return "INCONCLUSIVE   not every seed ran: resume without a budget";
       if (o.NeverRan() > 0) {
@@ -412,8 +424,12 @@ std::string SweepVerdict(const sim::SweepOutcome& o) {
     default:
       break;
   }
-  if (const std::string id = CommonExpectation(o); kinds == 0 && !id.empty()) {
-    return "EXPECTED VIOLATION   Every run shows " + id;
+  if (const Tally& t = *o.tally; kinds == 0 && t.expected > 0) {
+    if (t.passed() == 0) {
+      return "EXPECTED VIOLATION   Every run shows " + ExpectationText(o);
+    }
+    return absl::StrCat("PASS   No failure, and ",
+                        sim::Plural(t.expected, "expected violation"));
   }
   if (kinds == 0) return "PASS";
   return absl::StrCat("PASS   nothing new; ",
@@ -429,7 +445,7 @@ std::string SweepText(const sim::SweepOutcome& o, const Style& style,
       absl::StrAppend(&text, SpeedLines(o), MarksLine(o), ChecksLine(o));
     absl::StrAppend(&text, FaultsLine(o), SitesLine(o),
                     FunctionsText(*o.tally, verbose), JudgedLine(o),
-                    UntestedLine(o), CaveatLines(o));
+                    UntestedLine(o), AllowedLine(o), CaveatLines(o));
   }
   absl::StrAppend(&text, ResultsLine(o));
   for (const ComparedKind& kind : o.kinds) {
@@ -460,7 +476,7 @@ std::vector<std::string> BucketTraits(const sim::FailureKind& kind) {
   std::ranges::stable_sort(sites, std::greater<>(),
                            [](const auto& one) { return one.second; });
   if (!sites.empty())
-    lines.push_back("faults in these runs hit: " + CountsText(sites));
+    lines.push_back("fault sites in these runs: " + CountsText(sites));
   return lines;
 }
 

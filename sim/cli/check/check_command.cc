@@ -25,6 +25,7 @@
 #include "reports/render/result_json.h"
 #include "reports/render/story.h"
 #include "reports/render/timeline.h"
+#include "reports/report/check_labels.h"
 #include "reports/report/sequence.h"
 #include "reports/transactions/transactions.h"
 #include "sim/cli/check/check_page.h"
@@ -53,24 +54,25 @@ int ExitOf(CheckStatus status) {
   return sim::kHeld;
 }
 
-Slice Word(CheckStatus status) {
-  return status == CheckStatus::kViolated       ? "FAIL"
-         : status == CheckStatus::kInconclusive ? "INCONCLUSIVE"
-                                                : "PASS";
+// Returns the last line of the output. A failure names the first failed check.
+std::string Ending(CheckStatus overall,
+                   const std::vector<CheckResult>& results) {
+  if (overall == CheckStatus::kInconclusive) return "INCONCLUSIVE\n";
+  if (overall != CheckStatus::kViolated) return "PASS\n";
+  for (const CheckResult& result : results) {
+    if (result.status != CheckStatus::kViolated || !result.guaranteed) continue;
+    return absl::StrCat("FAIL   ", reports::CheckLabelsOf(result).violated,
+                        "\n");
+  }
+  return "FAIL\n";
 }
 
 std::string LinesOf(const std::vector<CheckResult>& results,
                     std::size_t operations, const reports::Style& style) {
-  // The name of a level may be longer than its column.
-  constexpr int kNameColumns = 28;
-  reports::Style narrower = style;
-  if (results.size() == 1) {
-    narrower.width -= std::max(0, int(results[0].name.size()) - kNameColumns);
-  }
-  if (operations > 0) return reports::CheckLines(results, narrower);
+  if (operations > 0) return reports::CheckLines(results, style);
   return reports::CheckLine(reports::LineSign::kWarning, "operations",
-                            "none to judge in this file", "INCONCLUSIVE",
-                            style);
+                            "the history has no operations to check",
+                            "INCONCLUSIVE", style);
 }
 
 // Formats the notes of the checks, one per line.
@@ -184,7 +186,7 @@ int PrintOwn(const CommonOptions& common, const reports::History& history,
     Out(reports::SectionsText(
         reports::SequenceOf(history, finding, std::nullopt).sections, style));
   }
-  Out(absl::StrCat(Word(overall), "\n"));
+  Out(Ending(overall, results));
   return ExitOf(overall);
 }
 
@@ -195,8 +197,8 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
     return Complain(
         absl::StrCat(options.history, ": ",
                      reports::PrintableText(history.status().message())),
-        "see docs/reference/history-format.md for the format; histories of "
-        "other tools need --format and --model");
+        "see docs/reference/history-format.md for the format; histories from "
+        "other tools require --format and --model");
   }
   if (const auto key = reports::FindSharedKey(*history)) {
     return Complain(
@@ -205,7 +207,7 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
                      "\" is used both inside and outside transactions"),
         "record each operation on this key as a transaction");
   }
-  if (HasUnusedOption(options, "a history of Wringer",
+  if (HasUnusedOption(options, "a Wringer history",
                       {"--level", "--isolation", "--order", "--budget"})) {
     return sim::kUsage;
   }
@@ -261,7 +263,7 @@ int PrintForeign(const CommonOptions& common,
                      " findings.\n"));
     break;
   }
-  Out(absl::StrCat(Word(overall), "\n"));
+  Out(Ending(overall, results));
   return ExitOf(overall);
 }
 
@@ -271,7 +273,7 @@ int ShowForeign(const CommonOptions& common, const CheckOptionsCli& options,
   const auto operations_of = [&](const reports::Finding& finding) {
     std::string html = reports::OrderFigure(history, finding);
     for (const std::string& fault : reports::ForeignFaults(history, finding)) {
-      html += reports::InTag("p", "At that time, the nemesis did: " + fault);
+      html += reports::InTag("p", "Nemesis operation at that time: " + fault);
     }
     return html;
   };
@@ -295,7 +297,8 @@ int JudgeTxns(const CommonOptions& common, const CheckOptionsCli& options,
     return Complain(
         absl::StrCat(options.history, ": ",
                      reports::PrintableText(result.status().message())),
-        absl::StrCat("is it really ", format, " of a ", model, "?"));
+        absl::StrCat("check that the file is a ", model, " history in ", format,
+                     " format"));
   }
   return ShowForeign(common, options, reports::ForeignHistory(), *result,
                      result->coverage);
@@ -327,12 +330,11 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   if (format == "porcupine-kv") {
     model = ForeignModel::kKv;
     if (!options.model.empty() && options.model != "kv") {
-      return Complain("--format porcupine-kv has only the model kv");
+      return Complain("--format porcupine-kv supports only --model kv");
     }
   } else if (options.model.empty()) {
     return Complain(
-        absl::StrCat("--format ", format,
-                     " does not name the model of the history"),
+        absl::StrCat("--model is required for a ", format, " history"),
         "add --model: cas-register, multi-register, mutex, kv, "
         "list-append, rw-register, bank, set, set-full, counter or queue");
   } else if (!reports::ParseForeignModel(options.model, &model)) {
@@ -364,7 +366,9 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
     return Complain(
         absl::StrCat(options.history, ": ",
                      reports::PrintableText(history.status().message())),
-        absl::StrCat("is it really ", format, " of a ", options.model, "?"));
+        absl::StrCat("check that the file is a ",
+                     reports::ForeignModelName(model), " history in ", format,
+                     " format"));
   }
   reports::SearchBudget budget;
   if (options.budget > 0) budget.steps = options.budget;
@@ -406,9 +410,8 @@ int CheckWords(const CheckOptionsCli& options) {
   if (!options.nil_reads.empty() && options.nil_reads != "any" &&
       options.nil_reads != "absent") {
     return Complain(
-        absl::StrCat("unknown meaning of nil reads \"", options.nil_reads,
-                     "\""),
-        "known: any (they may have seen anything), absent (they saw nothing)");
+        absl::StrCat("invalid --nil-reads value \"", options.nil_reads, "\""),
+        "known: any (the value is unknown), absent (there was no value)");
   }
   if (!options.sort_by.empty() && options.sort_by != "lines" &&
       options.sort_by != "time") {

@@ -5,6 +5,7 @@
 #include "reports/render/figures/txn_figure.h"
 #include "reports/render/html.h"
 #include "reports/render/html_text.h"
+#include "reports/report/check_labels.h"
 #include "reports/transactions/levels.h"
 
 namespace wringer::cli {
@@ -30,7 +31,7 @@ std::string CheckHeadline(const std::vector<CheckResult>& results) {
       return absl::StrCat("The history fails the check “", result.name, "”");
     }
     if (overall == CheckStatus::kInconclusive) {
-      return absl::StrCat("The check “", result.name, "” is not decided");
+      return absl::StrCat("The check “", result.name, "” is inconclusive");
     }
     if (results.size() == 1) {
       return absl::StrCat("The history passes the check “", result.name, "”");
@@ -38,7 +39,7 @@ std::string CheckHeadline(const std::vector<CheckResult>& results) {
   }
   return overall == CheckStatus::kHolds
              ? "The history passes all checks"
-             : "Nothing in the history could have failed a check";
+             : "The history contains nothing to check";
 }
 
 std::string StatusCell(CheckStatus status) {
@@ -48,7 +49,7 @@ std::string StatusCell(CheckStatus status) {
     case CheckStatus::kViolated:
       return "<td class=\"bad\"><b>✗ violated</b></td>";
     case CheckStatus::kInconclusive:
-      return "<td>? not decided</td>";
+      return "<td>? inconclusive</td>";
     case CheckStatus::kNotApplicable:
       break;
   }
@@ -81,9 +82,9 @@ std::string ResultsTable(const std::vector<CheckResult>& results) {
       "\"checks\"><tbody>\n";
   std::string notes;
   for (const CheckResult& result : results) {
-    absl::StrAppend(&out, "<tr>", InTag("td", result.name),
-                    StatusCell(result.status), InTag("td", result.summary),
-                    "</tr>\n");
+    absl::StrAppend(
+        &out, "<tr>", InTag("td", reports::CheckLabelsOf(result).property),
+        StatusCell(result.status), InTag("td", result.summary), "</tr>\n");
     for (const std::string& note : result.notes) notes += InTag("li", note);
   }
   return absl::StrCat(
@@ -95,9 +96,10 @@ std::string ResultsTable(const std::vector<CheckResult>& results) {
 std::string LevelsTable(const std::vector<reports::LevelResult>& levels) {
   if (levels.empty()) return "";
   std::string out =
-      "<section><h2 id=\"levels\">Levels</h2>\n<table aria-labelledby="
-      "\"levels\"><thead><tr><th>Isolation</th><th>In any order</th><th>In the "
-      "order of each session</th><th>In real time</th></tr></thead><tbody>\n";
+      "<section><h2 id=\"levels\">Levels</h2>\n"
+      "<table aria-labelledby=\"levels\"><thead><tr><th>Isolation</th><th>Any "
+      "order</th><th>Session order</th><th>Real-time "
+      "order</th></tr></thead><tbody>\n";
   for (std::size_t i = 0; i < reports::kTxnIsolationCount; ++i) {
     const auto isolation = reports::TxnIsolation(i);
     absl::StrAppend(&out, "<tr>",
@@ -125,7 +127,7 @@ std::string CheckPage(
           ? "<span class=\"flag fail\">✗ FAIL</span>"
       : overall == CheckStatus::kHolds
           ? "<span class=\"flag\">✓ PASS</span>"
-          : "<span class=\"flag\">? NO VERDICT</span>",
+          : "<span class=\"flag\">? INCONCLUSIVE</span>",
       InTag("h1", head), "</div>\n<div class=\"repro\"><span>Reproduce</span>",
       InTag("code", command), "</div>\n</header>\n");
   if (first != nullptr) {

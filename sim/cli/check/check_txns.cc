@@ -30,8 +30,8 @@ absl::StatusOr<TxnLevel> TxnLevelOf(const CheckOptionsCli& options) {
     return absl::InvalidArgumentError(absl::StrCat(
         "unknown isolation level \"", options.isolation,
         "\"; known: read-uncommitted, read-committed, read-atomic, causal, "
-        "snapshot-isolation, repeatable-read and serializable, each also with "
-        "strong-session- or strong- before it, and strict-serializable"));
+        "snapshot-isolation, repeatable-read and serializable, each optionally "
+        "prefixed with strong-session- or strong-, and strict-serializable"));
   }
   if (options.order.empty()) return *level;
   constexpr Slice kOrders[] = {"none", "session", "real-time"};
@@ -79,7 +79,7 @@ absl::StatusOr<reports::CheckResult> CheckTxnModel(
     std::optional<std::int64_t> initial;
     if (options.initial &&
         !absl::SimpleAtoi(*options.initial, &initial.emplace())) {
-      return absl::InvalidArgumentError("--initial must be a whole number");
+      return absl::InvalidArgumentError("--initial must be an integer");
     }
     return reports::CheckCollection(calls, collection, initial);
   }

@@ -80,13 +80,13 @@ std::string WhyNoYear(const sim::Scenario& scenario,
                       const reports::ComparedCell& cell) {
   const sim::Design& design = sim::DesignOf(scenario);
   if (design.LowersCopies(scenario)) {
-    return "the formula needs a fixed number of copies, but this design goes "
-           "on with fewer";
+    return "the formula requires a fixed number of replicas, but this design "
+           "can continue with fewer";
   }
   const bool spares = sim::NodesItCanLose(scenario) > 0;
   if (!spares && design.CopiesOfAKey(scenario) > 1 &&
       design.WhyOneStops(scenario, /*reads=*/false).ok()) {
-    return "the formula needs the number of nodes that may fail, but this "
+    return "the formula requires a number of tolerated node failures, but this "
            "design guarantees none";
   }
   const bool stops_a_node =
@@ -97,7 +97,7 @@ std::string WhyNoYear(const sim::Scenario& scenario,
       });
   for (const ComparedRun& run : cell.runs) {
     if (!run.defect.empty()) return "a run had a defect";
-    if (!run.dead.empty()) return "the cluster did not serve again";
+    if (!run.dead.empty()) return "the cluster did not recover";
     if (!stops_a_node || run.faults_planned != 1 || run.faults_effective != 1) {
       return "each run must have exactly one fault: a crash, power loss or "
              "wipe that has an effect";
@@ -120,8 +120,8 @@ std::string WhyNoYear(const sim::Scenario& scenario,
   if (spares && design.facts().has_leader &&
       sim::Kv(scenario.cluster).groups == 1 &&
       std::ranges::none_of(cell.runs, &ComparedRun::kinds_at_leader)) {
-    return "the fault caused no failover in any run; aim it at \"any\", with "
-           "enough seeds";
+    return "the fault caused no failover in any run; target \"any\" and use "
+           "more seeds";
   }
   return "";
 }
@@ -203,8 +203,9 @@ class Compare {
     if (!CanWriteTo(options_.html, "--html")) return sim::kUsage;
     known_design_ = sim::TraitsOf(*base).transparent;
     if (!options_.rates.empty() && !known_design_) {
-      return Complain("--a-year needs to know how a system copies its data",
-                      "it works only for Wringer's own database");
+      return Complain(
+          "--a-year does not support this system",
+          "it requires the replication model of the built-in database");
     }
     if (!options_.rates.empty()) {
       const std::string wrong = reports::ParseRates(options_.rates, &rates_);
@@ -217,9 +218,9 @@ class Compare {
     PrintDiagnostics(common_, matrix_.warnings);
     seeds_ = options_.seeds.value_or(base->matrix ? base->matrix->seeds
                                                   : sim::MatrixSpec().seeds);
-    if (seeds_ == 0) return Complain("a comparison needs at least one seed");
+    if (seeds_ == 0) return Complain("a comparison requires at least one seed");
     if (options_.first_seed > UINT64_MAX - (seeds_ - 1)) {
-      return Complain("--first-seed: there are no seeds beyond 2^64-1");
+      return Complain("--first-seed: the last seed would exceed 2^64-1");
     }
     c_.version = sim::BuildLine();
     c_.path = options_.scenario;
@@ -298,7 +299,7 @@ class Compare {
       for (const Slice id : absl::StrSplit(list, separator)) {
         const std::optional<Measure> measure = reports::FindMeasure(id);
         if (!measure) {
-          return Complain(absl::StrCat("\"", id, "\" is not a measure"),
+          return Complain(absl::StrCat("unknown metric \"", id, "\""),
                           KnownMeasures());
         }
         c_.best.push_back(*measure);
@@ -317,7 +318,7 @@ class Compare {
       const std::string why = WhyNoYear(scenario, c_.cells[i]);
       if (!why.empty()) {
         c_.years.push_back(
-            absl::StrCat(c_.cells[i].name, ": not known: ", why, "."));
+            absl::StrCat(c_.cells[i].name, ": no estimate: ", why, "."));
         continue;
       }
       const reports::OneFailure one{
@@ -580,7 +581,7 @@ class Compare {
     }
     for (reports::ComparedCell& cell : c_.cells) cell.runs.resize(kept);
     Err(absl::StrCat(interrupted != 0 ? "interrupted: " : "incomplete: ", kept,
-                     " of ", seeds_, " seeds have all runs\n"));
+                     " of ", seeds_, " seeds completed for all designs\n"));
     return kept > 0;
   }
 

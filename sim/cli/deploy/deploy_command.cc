@@ -206,7 +206,7 @@ int RunWithFolder(const Verb& verb, const DeployOptions& options,
   const bool writes = verb.run == deploy::BackUp;
   if (options.nodes.empty() || (writes && options.nodes.size() > 2)) {
     return Complain(
-        absl::StrCat("deploy ", verb.name, " needs a directory"),
+        absl::StrCat("deploy ", verb.name, " requires a directory"),
         absl::StrCat("for example: ", request->CommandFor(verb.name),
                      " saved-monday"));
   }
@@ -252,14 +252,14 @@ bool Prepare(const Verb& verb, deploy::Request& request) {
   if (NeedsWholeData(verb) && ComplainAboutUnfinished(request)) return false;
   const std::string& binary = request.deployment.binary;
   if (binary.empty()) {
-    request.Complain("there is no wringerd beside this program",
-                     "build it (ninja wringerd), or name it with --binary");
+    request.Complain("wringerd not found next to this program",
+                     "build it (ninja wringerd), or specify it with --binary");
     return false;
   }
   if (::access(binary.c_str(), X_OK) != 0) {
     request.Complain(
         absl::StrCat("cannot run ", binary, ": ", std::strerror(errno)),
-        "--binary names the program wringerd, with its directory");
+        "--binary must be the path of the wringerd executable");
     return false;
   }
   // These commands start no node, so they work with wrong settings too.
@@ -274,7 +274,7 @@ bool Prepare(const Verb& verb, deploy::Request& request) {
   }
   const absl::Status hashed = deploy::HashPasswords(&request);
   if (!hashed.ok())
-    request.Complain(hashed.message(), "use wringerd of this version");
+    request.Complain(hashed.message(), "use a wringerd of the same version");
   return hashed.ok();
 }
 
@@ -291,10 +291,9 @@ std::optional<sim::Scenario> LoadDeployed(const CommonOptions& common,
     Complain(absl::StrCat(options.scenario, " is not a regular file"),
              "save the scenario in a file; later commands need it too");
   } else if (!sim::Kv(*scenario).deployment) {
-    Complain(
-        absl::StrCat(options.scenario, " does not say where its nodes run"),
-        "add a table, for example: [deployment] folder = "
-        "\"/var/lib/wringer/orders\"");
+    Complain(absl::StrCat(options.scenario, " has no [deployment] table"),
+             "add a table, for example: [deployment] folder = "
+             "\"/var/lib/wringer/orders\"");
   } else {
     return scenario;
   }
@@ -309,25 +308,27 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
       std::find_if(std::begin(kVerbs), std::end(kVerbs),
                    [&](const Verb& v) { return v.name == options.verb; });
   if (verb == std::end(kVerbs)) {
-    return Complain(absl::StrCat("deploy has no \"", options.verb, "\""),
-                    "use plan, up, status, restart, add, replace, remove, "
-                    "rotate, down, rescue, backup or restore");
+    return Complain(
+        absl::StrCat("unknown deploy subcommand \"", options.verb, "\""),
+        "use plan, up, status, restart, add, replace, remove, "
+        "rotate, down, rescue, backup or restore");
   }
   if (common.json && verb->name != "status") {
-    return Complain(absl::StrCat("deploy ", verb->name, " has no --json"),
-                    "`deploy status --json` has the result as data");
+    return Complain(
+        absl::StrCat("deploy ", verb->name, " does not support --json"),
+        "use `deploy status --json` for machine-readable output");
   }
   const std::optional<sim::Scenario> scenario = LoadDeployed(common, options);
   if (!scenario) return sim::kUsage;
   if (!Lock(*verb, sim::Kv(*scenario).deployment->folder)) {
-    return Complain("another `deploy` command works on this cluster",
-                    "wait until it has ended");
+    return Complain("another `deploy` command is running on this cluster",
+                    "wait for it to finish");
   }
   const absl::StatusOr<deploy::Roster> roster = deploy::LoadRoster(
       sim::Kv(*scenario).deployment->folder, scenario->cluster.nodes);
   if (!roster.ok()) {
     return Complain(roster.status().message(),
-                    "correct the file: it says which nodes exist");
+                    "correct this file, which lists the cluster's nodes");
   }
   deploy::Request request = RequestOf(*scenario, options, *roster);
   request.plans = verb->name == "plan";
@@ -340,9 +341,9 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   if (!change.empty()) {
     if (ReadChange(change, &request.change))
       return ExitCodeOf(verb->run(request));
-    return Complain(absl::StrCat("`", absl::StrJoin(change, " "),
-                                 "` names no change of one node"),
-                    "write add FILE, replace FILE n3, or remove FILE n3");
+    return Complain(absl::StrCat("invalid membership change `",
+                                 absl::StrJoin(change, " "), "`"),
+                    "use add FILE, replace FILE n3, or remove FILE n3");
   }
   if (verb->run == deploy::BackUp || verb->run == deploy::Restore) {
     return RunWithFolder(*verb, options, &request);
@@ -350,7 +351,7 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   const std::string unknown = Choose(options.nodes, &request);
   if (!unknown.empty()) {
     return Complain(
-        absl::StrCat("there is no node \"", unknown, "\""),
+        absl::StrCat("unknown node \"", unknown, "\""),
         absl::StrCat("the nodes are ",
                      absl::StrJoin(request.deployment.nodes, ", ",
                                    [](std::string* out,

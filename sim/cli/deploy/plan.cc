@@ -24,15 +24,14 @@ std::string TextOf(Step step, const DeployedNode& node,
     case Step::kCreate:
       return "new: would be created and started";
     case Step::kRestore:
-      return "has lost its data: would be created again, and copy the data "
-             "from the others";
+      return "has lost its data: would be recreated from the other nodes";
     case Step::kRestart:
-      return absl::StrCat("runs with other options (pid ", state.pid,
+      return absl::StrCat("is running with different options (pid ", state.pid,
                           "): `restart` changes ", changed);
     case Step::kAway:
       return state.unreachable;
     case Step::kHangs:
-      return absl::StrCat("does not answer (pid ", state.pid, ")");
+      return absl::StrCat("is not responding (pid ", state.pid, ")");
     case Step::kChange:
       return "is being added or removed";
   }
@@ -53,18 +52,17 @@ Outcome ShowPlan(const Request& request) {
       request.name, "   ", Counted(nodes.size(), "node"), ", ",
       nodes.front().options.model(), ", ", request.settings.storage.engine,
       ", wal.sync ", settings::NameOf(nodes.front().options.wal.sync),
-      "   survives the failure of ",
-      spare == 0 ? "no node" : Counted(spare, "node"), "\n");
+      "   tolerates ", Counted(spare, "node failure"), "\n");
   for (const std::size_t i : request.chosen) {
     absl::StrAppend(&text, "  ", reports::PadRight(nodes[i].name, 5),
                     reports::PadRight(nodes[i].options.listen.clients, 18),
                     TextOf(plan.steps[i], nodes[i], states[i]), "\n");
   }
   if (nodes.size() != request.first_nodes) {
-    absl::StrAppend(&text, "  ! the scenario has ", request.first_nodes,
-                    " nodes: `add` and `remove` change those that run; set "
-                    "cluster.nodes = ",
-                    nodes.size(), " to simulate them\n");
+    absl::StrAppend(
+        &text, "  ! the scenario has ", Counted(request.first_nodes, "node"),
+        ", but `add` or `remove` changed the cluster; set cluster.nodes = ",
+        nodes.size(), " to simulate it\n");
   }
   if (nodes.size() > 1 && request.spec.hosts.empty()) {
     absl::StrAppend(&text,

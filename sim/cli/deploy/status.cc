@@ -121,7 +121,7 @@ std::string LineOf(const Request& request, const DeployedNode& node,
       absl::StrCat("  ", reports::PadRight(node.name, 6),
                    reports::PadRight(WordOf(node, state, health), 11));
   if (state.hangs) {
-    return absl::StrCat(line, "does not answer (pid ", state.pid, ")\n");
+    return absl::StrCat(line, "is not responding (pid ", state.pid, ")\n");
   }
   if (state.metrics.empty()) {
     if (!state.unreachable.empty()) {
@@ -156,21 +156,21 @@ std::string Alarms(const Request& request,
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (states[i].importing) {
-      absl::StrAppend(
-          &text, "  ! ", nodes[i].name,
-          " refuses clients because of an import. If that has ended: ",
-          request.CommandFor("up"), "\n");
+      absl::StrAppend(&text, "  ! ", nodes[i].name,
+                      " rejects clients during an import. If the import has "
+                      "finished, run: ",
+                      request.CommandFor("up"), "\n");
     }
     for (const Slice group :
          absl::StrSplit(states[i].diverged, ' ', absl::SkipEmpty())) {
       const std::string path = absl::StrCat(nodes[i].folder, "/", group);
       absl::StrAppend(
           &text, "  ! the cluster has lost writes that ", nodes[i].name,
-          " had executed. They may have been acknowledged.\n    "
-          "They are kept in ",
+          " had applied. They may have been acknowledged.\n"
+          "    They are kept in ",
           path, "/log.damaged and ", path,
-          "/data.damaged.\n    To clear this warning, move both out "
-          "of the directory of the node\n");
+          "/data.damaged.\n"
+          "    To clear this warning, move both out of the node's directory\n");
     }
   }
   return text;
@@ -180,7 +180,7 @@ std::string ToleranceLines(const Health& health) {
   std::string text;
   for (const auto& [group, tolerance] : health.tolerance) {
     absl::StrAppend(&text, health.problems.empty() ? "  " : "  ! ", "group ",
-                    group, " survives ",
+                    group, " tolerates ",
                     tolerance == 0 ? "no further failure"
                                    : Counted(tolerance, "more failure"),
                     "\n");
@@ -195,7 +195,7 @@ std::string Remarks(const Request& request,
   std::string text;
   if (service.serving < service.voters) {
     absl::StrAppend(&text, "  ! ", service.serving, " of ", service.voters,
-                    " nodes serve",
+                    " nodes serving",
                     service.works ? "" : ": the cluster is down", "\n");
   }
   if (service.works) text += ToleranceLines(health);
@@ -203,8 +203,8 @@ std::string Remarks(const Request& request,
     return state.pid == 0 && state.unreachable.empty();
   });
   if (down && !request.roster.changing()) {
-    absl::StrAppend(
-        &text, "  ! to start what is down: ", request.CommandFor("up"), "\n");
+    absl::StrAppend(&text, "  ! to start the stopped nodes: ",
+                    request.CommandFor("up"), "\n");
   }
   for (const std::size_t i : request.chosen) {
     if (!states[i].hangs) continue;
@@ -215,9 +215,9 @@ std::string Remarks(const Request& request,
     if (!states[i].restored()) continue;
     absl::StrAppend(
         &text, "  ! ", name,
-        " started with a copy of its directory, which may be old, and "
-        "gets what it lacks from the others.\n    If nothing was restored, "
-        "check its disk. To clear this warning: ",
+        " started from a possibly stale copy of its directory, and catches up "
+        "from the other nodes.\n"
+        "    If nothing was restored, check its disk. To clear this warning: ",
         request.CommandFor("restart"), " ", name, "\n");
   }
   if (request.roster.changing()) {

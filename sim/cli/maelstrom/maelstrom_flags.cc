@@ -23,6 +23,19 @@ void AddExerciseKey(CLI::App* app, MaelstromOptions* options, const char* flag,
   });
 }
 
+// Like AddExerciseKey, for a key whose value is a count.
+void AddExerciseCount(CLI::App* app, MaelstromOptions* options,
+                      const char* flag, const char* key, const char* about) {
+  AddParsed(app, flag, about, [options, key](const std::string& value) {
+    if (!CheckCount(value).empty()) {
+      return absl::StrCat("expected a non-negative integer, got \"", value,
+                          "\"");
+    }
+    options->exercise.push_back(absl::StrCat("maelstrom.", key, "=", value));
+    return std::string();
+  });
+}
+
 void AddWorkloadFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_option(
       "-w,--workload", options->workload,
@@ -32,11 +45,10 @@ void AddWorkloadFlags(CLI::App* app, MaelstromOptions* options) {
                   "Simulated seconds of load and faults (default: 20)")
       ->check(CLI::Range(0.001, 1e5).description(""));
   app->add_option("--rate", options->rate,
-                  "Requests per second, of all clients together (default: 5)")
+                  "Total requests per second across all clients (default: 5)")
       ->check(CLI::Range(0.0, 1e5).description(""));
-  app->add_option(
-      "--concurrency", options->concurrency,
-      "Clients: a number, or 2n for two for each node (default: 1n)");
+  app->add_option("--concurrency", options->concurrency,
+                  "Number of clients, or 2n for two per node (default: 1n)");
   AddParsed(app, "--topology",
             "broadcast: grid, line, total, tree (or tree2), tree3 or tree4 "
             "(default: grid)",
@@ -46,10 +58,10 @@ void AddWorkloadFlags(CLI::App* app, MaelstromOptions* options) {
               return std::string();
             });
   AddCount(app, "--key-count", &options->key_count,
-           "Number of active keys (lin-kv: 3; others: 8)");
-  AddExerciseKey(app, options, "--max-txn-length", "max_txn_length",
-                 "Max operations per transaction (default: 4)");
-  AddExerciseKey(
+           "Number of active keys (default: 3 for lin-kv, otherwise 8)");
+  AddExerciseCount(app, options, "--max-txn-length", "max_txn_length",
+                   "Max operations per transaction (default: 4)");
+  AddExerciseCount(
       app, options, "--max-writes-per-key", "writes_per_key",
       "Approximate number of writes before a key is replaced (default: 16)");
 }
@@ -67,16 +79,18 @@ std::string SetNodes(Slice list, MaelstromOptions* options) {
 }
 
 void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
-  app->add_option("--node-count", options->nodes, "Nodes (default: 5)")
+  app->add_option("--node-count", options->nodes,
+                  "Number of nodes (default: 5)")
       ->check(CLI::Range(1, 200).description(""));
   AddParsed(
-      app, "--nodes", "The nodes by name: n0,n1,n2 or n1,n2,n3",
+      app, "--nodes", "Node names: n0,n1,n2 or n1,n2,n3",
       [options](const std::string& names) { return SetNodes(names, options); });
   app->add_option("--first-node", options->first_node,
-                  "Name the nodes from n0, or from n1 (default: 0)")
+                  "Number of the first node: 0 for n0, 1 for n1 (default: 0)")
       ->check(CLI::Range(0, 1).description(""));
   app->add_option("--latency", options->latency,
-                  "Mean milliseconds between two nodes (0: a LAN)")
+                  "Mean latency between nodes in milliseconds (default: 0, "
+                  "meaning LAN latency)")
       ->check(CLI::Range(0.0, 1e6).description(""));
   app->add_option("--latency-dist", options->latency_dist,
                   "Distribution of the latency (default: constant)")
@@ -87,7 +101,8 @@ void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
                              "delay", "stragglers", "crash", "kill",
                              "power-loss", "pause"}));
   app->add_option("--nemesis-interval", options->nemesis_interval,
-                  "Mean seconds between faults (10, or a quarter of the run)")
+                  "Mean seconds between faults (default: 10; at most a quarter "
+                  "of the run)")
       ->check(CLI::Range(0.01, 1e5).description(""));
 }
 
@@ -97,17 +112,18 @@ void AddLimitFlags(CLI::App* app, MaelstromOptions* options) {
       "Comma-separated consistency models (default: strict-serializable)");
   app->add_option(
       "--availability", options->availability,
-      "Requests that must be served: total, or a share such as 0.9");
-  AddExerciseKey(app, options, "--max-msgs-per-op", "messages_per_op",
-                 "Max messages between servers per operation");
-  AddExerciseKey(app, options, "--max-service-writes", "service_writes",
-                 "Max requests to services, excluding reads");
+      "Fraction of requests that must succeed, such as 0.9, or total");
+  AddExerciseCount(app, options, "--max-msgs-per-op", "messages_per_op",
+                   "Max messages between servers per operation");
+  AddExerciseCount(app, options, "--max-service-writes", "service_writes",
+                   "Max requests to services, excluding reads");
   AddExerciseKey(app, options, "--max-median-latency", "median_latency",
                  "Limit on the median stable latency, such as 400ms");
   AddExerciseKey(app, options, "--max-latency", "max_latency",
                  "Limit on the max stable latency, such as 600ms");
-  AddExerciseKey(app, options, "--recovery", "recovery",
-                 "Time before the final reads (sets and counters: 10s)");
+  AddExerciseKey(
+      app, options, "--recovery", "recovery",
+      "Time before the final reads (default: 10s for sets and counters)");
 }
 
 void AddSeedFlags(CLI::App* app, MaelstromOptions* options) {
@@ -115,7 +131,7 @@ void AddSeedFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_option("--html", options->run.files.html,
                   "Write an HTML report with a sequence diagram to this file");
   app->add_option("--history", options->run.history,
-                  "Write the history to this file, in Jepsen's format as JSON");
+                  "Write the history to this file, in Wringer's format");
   app->add_flag("--log-stderr", options->log_stderr, "Print the nodes' logs");
   app->add_flag("--log-net-send,--log-net-recv", options->log_messages,
                 "Print each message when it is sent and received");
@@ -146,7 +162,7 @@ void AddMaelstrom(CommandLine* line) {
   app->add_option("--bin", options->program, "The program that each node runs")
       ->required();
   app->add_option("arguments", options->words,
-                  "Arguments of the program; a first `test` is ignored");
+                  "Arguments of the program; a leading `test` is ignored");
   AddRepeated(app, "--folder", &options->folders,
               "An additional directory that the program may read");
   AddWorkloadFlags(app, options.get());

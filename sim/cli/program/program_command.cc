@@ -227,7 +227,7 @@ std::optional<sim::ProgramCheckOptions> Settled(
     check.profiles.push_back(ProfileOf(name));
     const auto known = sim::FindDiskProfile(check.profiles.back());
     if (known.ok()) continue;
-    Complain(absl::StrCat("no file system \"", name, "\""),
+    Complain(absl::StrCat("unknown file system \"", name, "\""),
              absl::StrCat("known: ext4, xfs, ",
                           absl::StrJoin(sim::DiskProfileNames(), ", ")));
     return std::nullopt;
@@ -248,7 +248,9 @@ int Refuse(const absl::Status& status) {
   }
   if (absl::IsDataLoss(status)) {
     Complain(
-        absl::StrCat("the recording does not explain the directory: ", message),
+        absl::StrCat(
+            "the recorded syscalls do not match the directory's contents: ",
+            message),
         "this program does something that the tracer does not support, so any "
         "result would be wrong. Please report it");
     return sim::kToolFailed;
@@ -296,10 +298,11 @@ bool WriteIfAsked(const std::string& path, const std::string& text) {
 int OpenFinding(const std::string& folder) {
   const auto saved = sim::LoadCase(folder);
   if (!saved.ok()) return Complain(saved.status().message());
-  Out(absl::StrCat(
-      "This is a copy of the directory as the power loss left it; it "
-      "is removed when you leave.\nThe check that fails: ",
-      saved->verify, "\n"));
+  Out(
+      absl::StrCat("This is a copy of the directory as the power loss left it; "
+                   "it is removed when you exit.\n"
+                   "Failing check: ",
+                   saved->verify, "\n"));
   const auto code = sim::OpenCase(*saved);
   if (!code.ok()) return Complain(code.status().message());
   return sim::kHeld;
@@ -349,14 +352,22 @@ int CrashcheckProgram(const CommonOptions& common,
   StatusLine status(common);
   const auto progress = [&](const sim::ProgramCheckResult& result) {
     if (!status.Due()) return;
-    status.Show(
-        absl::StrCat(sim::Plural(result.checked, "crash state"), " checked, ",
-                     sim::CountText(result.failed), " bad",
-                     result.explains ? "; looking for the reason" : ""));
+    status.Show(absl::StrCat(sim::Plural(result.checked, "crash state"),
+                             " checked, ", sim::CountText(result.failed),
+                             " failed",
+                             result.explains ? "; looking for the cause" : ""));
   };
   const auto result = sim::CheckProgram(*check, progress);
   status.Clear();
-  if (!result.ok()) return Refuse(result.status());
+  const reports::Style style = StyleFor(common, STDOUT_FILENO);
+  if (!result.ok()) {
+    const int refused = Refuse(result.status());
+    if (refused == sim::kInconclusive && !common.json) {
+      Out(absl::StrCat(style.Paint(reports::Color::kWarn, "INCONCLUSIVE"),
+                       "   nothing was tested\n"));
+    }
+    return refused;
+  }
   const int code = ExitCodeOf(*result);
   const std::vector<std::string> folders =
       SaveFindings(common, *check, *result);
@@ -368,7 +379,6 @@ int CrashcheckProgram(const CommonOptions& common,
     Out(ProgramJson(*check, *result, folders));
     return code;
   }
-  const reports::Style style = StyleFor(common, STDOUT_FILENO);
   if (code != sim::kHeld || !common.quiet) {
     Out(ProgramText(style, *check, *result, folders));
   }

@@ -21,8 +21,9 @@ std::string Headline(const sim::ProgramCheckResult& result) {
   const sim::ProgramVerdict verdict = sim::VerdictOf(result);
   if (verdict == sim::ProgramVerdict::kPass)
     return "The check succeeded in each tested crash state";
-  return verdict == sim::ProgramVerdict::kCutShort ? "The search was cut short"
-                                                   : "No verdict";
+  return verdict == sim::ProgramVerdict::kCutShort
+             ? "The search was cut short"
+             : "The test was inconclusive";
 }
 
 std::string PageHeader(const sim::ProgramCheckOptions& options,
@@ -30,7 +31,7 @@ std::string PageHeader(const sim::ProgramCheckOptions& options,
   constexpr const char* kFlags[] = {
       // by ProgramVerdict
       "<span class=\"flag fail\">\u2717 FAIL</span>",
-      "<span class=\"flag\">? NO VERDICT</span>",
+      "<span class=\"flag\">? INCONCLUSIVE</span>",
       "<span class=\"flag\">? CUT SHORT</span>",
       "<span class=\"flag\">\u2713 PASS</span>"};
   const char* const flag = kFlags[int(sim::VerdictOf(result))];
@@ -51,10 +52,9 @@ std::string StepsTable(const sim::ProgramFinding& finding) {
                     "</td><td>", InTag("b", step.text), "</td><td class=\"t\">",
                     step.lost ? "lost" : "", "</td></tr>\n");
   }
-  return absl::StrCat(
-      out, "<tr><td class=\"sign\">\u26a1</td><td>the power fails",
-      finding.needs_power_loss ? "" : ", or the program is killed",
-      "</td><td></td></tr>\n</tbody></table></div>\n");
+  return absl::StrCat(out, "<tr><td class=\"sign\">\u26a1</td><td>power loss",
+                      finding.needs_power_loss ? "" : ", or kill -9",
+                      "</td><td></td></tr>\n</tbody></table></div>\n");
 }
 
 std::string FindingSection(const sim::ProgramCheckOptions& options,

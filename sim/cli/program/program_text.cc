@@ -39,12 +39,14 @@ using Outcome = sim::SyncChange::Outcome;
 
 // By sim::SearchStage: a name for programs, and what is covered after it.
 constexpr std::pair<const char*, const char*> kStages[] = {
-    {"preview", "a sample of typical moments"},
+    {"preview", "a sample of typical crash points"},
     {"acknowledgements",
      "the loss of all unsynced changes after each acknowledgement"},
-    {"kills", "kill -9 at each moment"},
-    {"single_losses", "each single loss before a sync or an acknowledgement"},
-    {"earlier_single_losses", "each single loss at the moments in between"},
+    {"kills", "kill -9 at each crash point"},
+    {"single_losses",
+     "the loss of each single change before a sync or an acknowledgement"},
+    {"earlier_single_losses",
+     "the loss of each single change at the other crash points"},
     {"combinations", "combinations of losses"},
     {"done", ""},
 };
@@ -69,7 +71,7 @@ std::string CureText(const sim::TestedSync& cure) {
   }
   if (!cure.complete) {
     return absl::StrCat(cure.what,
-                        ". Not confirmed: the control test was stopped after ",
+                        ". Not confirmed: the retest was stopped after ",
                         sim::Plural(cure.checked, "crash state"));
   }
   return absl::StrCat(
@@ -96,7 +98,7 @@ std::string CoverageText(const sim::ProgramCheckResult& result) {
   return absl::StrCat(
       "covered: ",
       covered.empty() ? "only a sample" : absl::StrJoin(covered, "; "),
-      "\nnot covered, or only in part: ", absl::StrJoin(open, "; "), "\n");
+      "\nnot fully covered: ", absl::StrJoin(open, "; "), "\n");
 }
 
 std::string UntestedText(const sim::ProgramCheckOptions& options,
@@ -107,28 +109,28 @@ std::string UntestedText(const sim::ProgramCheckOptions& options,
   };
   if (result.coverage.sampled > 0) {
     add("all combinations of losses at ",
-        sim::Plural(result.coverage.sampled, "moment"), ", only a sample of ",
-        sim::CountText(options.states_per_point),
+        sim::Plural(result.coverage.sampled, "crash point"),
+        ", only a sample of ", sim::CountText(options.states_per_point),
         " for each file system (--states)");
   }
   if (result.coverage.unread > 0) {
     add(sim::Plural(result.coverage.unread, "change"),
-        " of files that the check never reads");
+        " to files that the check never reads");
   }
   if (result.accepts_old && result.findings.empty()) {
     add("durability, because the check also accepts the old directory when "
         "$WRINGER_ACKS says \"done\"");
   }
   if (!result.outside.empty())
-    add("files outside $WRINGER_DIR, like ", result.outside);
+    add("files outside $WRINGER_DIR, such as ", result.outside);
   if (result.mapped_writes) {
     add("a power loss between two writes to the same page of a mapping (mmap), "
-        "unless a call that changes files lies between them");
+        "unless a syscall modifies a file between them");
   }
   if (result.asynchronous)
     out +=
-        "io_uring and io_submit were refused, so the program used plain "
-        "calls\n";
+        "io_uring and io_submit were refused, so the program used ordinary "
+        "syscalls\n";
   return out;
 }
 
@@ -146,7 +148,7 @@ std::string ScoreText(const sim::ProgramCheckResult& result) {
   return absl::StrCat(
       out, "score: ", found, " of ",
       sim::Plural(found + CountOf(result, Outcome::kMissed), "harmful change"),
-      " found; ", CountOf(result, Outcome::kHarmless), " did no harm, ",
+      " found; ", CountOf(result, Outcome::kHarmless), " harmless, ",
       CountOf(result, Outcome::kUndecided), " undecided\n");
 }
 
@@ -154,11 +156,11 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
   std::string out;
   std::vector<std::string> tests;
   if (result.recoveries > 0) {
-    tests.push_back(absl::StrCat("power cuts while it recovers (",
+    tests.push_back(absl::StrCat("power loss during recovery (",
                                  sim::Plural(result.recoveries, "time"), ")"));
   }
   if (result.repeats > 0) {
-    tests.push_back(absl::StrCat("power cuts when it runs again (",
+    tests.push_back(absl::StrCat("power loss during a second run (",
                                  sim::Plural(result.repeats, "time"), ")"));
   }
   if (result.failing_runs > 0) {
@@ -173,13 +175,12 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
   if (result.time_states > 0) {
     absl::StrAppend(
         &out, "also tested: ", sim::Plural(result.time_states, "crash state"),
-        " in which the bytes and the modification time of a file "
-        "do not match\n");
+        " in which a file's contents and modification time do not match\n");
   }
   if (!result.not_repeated.empty()) {
     absl::StrAppend(&out,
-                    "not tested: a second run, because it fails also "
-                    "without a power loss: ",
+                    "not tested: a second run, because it fails even without a "
+                    "power loss: ",
                     result.not_repeated, "\n");
   }
   for (const sim::RealResult& real : result.real) {
@@ -191,8 +192,9 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
       continue;
     }
     absl::StrAppend(&out, sim::CountText(real.failed), " of ",
-                    sim::Plural(real.crashes, "power cut"),
-                    real.failed == 0 ? " fail" : " fail: ", real.message, "\n");
+                    sim::Plural(real.crashes, "crash state"),
+                    real.failed == 0 ? " failed" : " failed: ", real.message,
+                    "\n");
   }
   return out;
 }
@@ -229,9 +231,50 @@ std::string FindingText(const Style& style,
       ", the check fails: ", style.Paint(Color::kBad, finding.message), "\n");
   for (const auto& [name, text] :
        FindingLines(options, result, number, folders)) {
-    absl::StrAppend(&out, "    ", reports::PadRight(name + ":", 7), text, "\n");
+    absl::StrAppend(&out, "    ", reports::PadRight(name + ":", 9), text, "\n");
   }
   return out;
+}
+
+// The message of the first failure, and the number of other findings.
+std::string FailureText(const sim::ProgramCheckResult& result) {
+  if (result.findings.empty()) return "the check failed on a real file system";
+  const std::size_t more = result.findings.size() - 1;
+  return absl::StrCat(
+      "the check failed after a crash: ", result.findings.front().message,
+      more == 0
+          ? ""
+          : absl::StrCat(" (and ", sim::Plural(more, "more finding"), ")"));
+}
+
+// The last line of the output. It always agrees with the exit code.
+std::string VerdictLine(const Style& style,
+                        const sim::ProgramCheckResult& result) {
+  const auto line = [&](Color color, const std::string& word,
+                        const std::string& reason) {
+    return absl::StrCat(style.Paint(color, word), "   ", reason, "\n");
+  };
+  switch (ExitCodeOf(result)) {
+    case sim::kHeld:
+      return line(
+          Color::kGood, "PASS",
+          absl::StrCat("no failure in ",
+                       sim::Plural(result.checked + result.further_states,
+                                   "crash state")));
+    case sim::kFinding:
+      return line(Color::kBad, "FAIL", FailureText(result));
+    case sim::kSelfTestFailed:
+      return line(Color::kBad, "FAIL",
+                  absl::StrCat("--score: the search missed ",
+                               sim::Plural(CountOf(result, Outcome::kMissed),
+                                           "harmful change")));
+    case sim::kCutShort:
+      return line(Color::kWarn, "INCONCLUSIVE",
+                  "no failure found, but a limit cut the test short");
+    default:
+      return line(Color::kWarn, "INCONCLUSIVE",
+                  "no failure found, but the test is unreliable (see above)");
+  }
 }
 
 }  // namespace
@@ -253,10 +296,10 @@ std::string SummaryText(const sim::ProgramCheckOptions& options,
     absl::StrAppend(&out, ", ",
                     sim::Plural(result.acknowledgements, "acknowledgement"));
   }
-  return absl::StrCat(out, "; the power may fail at ",
-                      sim::Plural(result.coverage.moments, "moment"),
-                      ".\nChecked ", sim::Plural(result.checked, "crash state"),
-                      " of ", Listed(options.profiles), " in ",
+  return absl::StrCat(out, ", ",
+                      sim::Plural(result.coverage.moments, "crash point"),
+                      "\nChecked ", sim::Plural(result.checked, "crash state"),
+                      " for ", Listed(options.profiles), " in ",
                       sim::DurationText(result.milliseconds * 1'000'000), "\n");
 }
 
@@ -272,13 +315,12 @@ std::string ClosingText(const Style& style,
   if (!result.left_running.empty()) warn("note: ", result.left_running);
   // A finding is a verdict, whatever else is doubtful.
   const bool failed = verdict == sim::ProgramVerdict::kFail;
-  const std::string doubt = failed ? "note: " : "? no verdict: ";
-  for (const std::string& what : result.cut_short)
-    warn(failed ? "cut short: " : "? cut short: ", what);
+  const std::string doubt = failed ? "note: " : "inconclusive: ";
+  for (const std::string& what : result.cut_short) warn("cut short: ", what);
   for (const std::string& what : result.unfollowed)
-    warn(doubt, "not followed: " + what);
+    warn(doubt, "not traced: " + what);
   if (result.flaky > 0) {
-    warn(doubt, absl::StrCat("the check is unstable: in ",
+    warn(doubt, absl::StrCat("the check is flaky: in ",
                              sim::Plural(result.flaky, "crash state"),
                              " it failed once and then passed"));
   }
@@ -289,7 +331,7 @@ std::string ClosingText(const Style& style,
   return absl::StrCat(
       out, style.Paint(Color::kGood, style.Sign("✓", "ok")), " ",
       result.acknowledgements > 0
-          ? "no acknowledged line was lost, and the check"
+          ? "no acknowledged write was lost, and the check"
           : "the check",
       " succeeded in ", all ? "all " : "these ",
       sim::Plural(result.checked + result.further_states, "crash state"), "\n",
@@ -306,9 +348,7 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
     lines.emplace_back("when", absl::StrCat("after the ", finding.when));
   }
   if (!finding.needs_power_loss) {
-    lines.emplace_back("lost",
-                       "nothing: ending the program with kill -9 at this "
-                       "moment is enough");
+    lines.emplace_back("lost", "nothing; kill -9 at this point is enough");
   }
   for (const std::string& lost : finding.lost) lines.emplace_back("lost", lost);
   for (const std::string& kept : finding.kept) lines.emplace_back("kept", kept);
@@ -317,12 +357,12 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
   lines.emplace_back(
       "fix",
       cure.empty()
-          ? "not searched. Fix the other findings first, or allow more time"
+          ? "not analyzed. Fix the other findings first, or allow more time"
           : cure);
   if (!finding.seen_on.empty()) {
     lines.emplace_back(
-        "real", absl::StrCat("the same happens on a real ",
-                             Listed(finding.seen_on), " of this machine"));
+        "real", absl::StrCat("reproduced on real ", Listed(finding.seen_on),
+                             " on this machine"));
   }
   std::vector<std::string> allowed;
   for (std::size_t i = 0; i < options.profiles.size(); ++i) {
@@ -331,17 +371,17 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
   if (finding.needs_power_loss) {
     const bool portable = allowed == std::vector<std::string>{"posix-strict"};
     lines.emplace_back(
-        "where", !portable
-                     ? absl::StrCat("allowed by the rules of ", Listed(allowed))
-                 : options.profiles.size() > 1
-                     ? "allowed by POSIX only, not by the other file systems"
-                     : "allowed by POSIX; ext4, XFS and btrfs lose less");
+        "where",
+        !portable ? absl::StrCat("possible on ", Listed(allowed))
+        : options.profiles.size() > 1
+            ? "allowed by POSIX only, not by the other file systems"
+            : "allowed by POSIX; ext4, XFS and btrfs give stronger guarantees");
   }
   if (number < folders.size()) {
     const std::string tool = ShellQuoted(sim::ProgramName());
     lines.emplace_back(
-        "look", absl::StrCat(tool, " crashcheck --open ", folders[number]));
-    lines.emplace_back("again",
+        "inspect", absl::StrCat(tool, " crashcheck --open ", folders[number]));
+    lines.emplace_back("replay",
                        absl::StrCat(tool, " replay ", folders[number]));
   }
   return lines;
@@ -355,7 +395,8 @@ std::string ProgramText(const Style& style,
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     absl::StrAppend(&out, FindingText(style, options, result, i, folders));
   }
-  return out + ClosingText(style, options, result);
+  return absl::StrCat(out, ClosingText(style, options, result),
+                      VerdictLine(style, result));
 }
 
 std::string FindingReadme(const sim::ProgramCheckOptions& options,
@@ -367,9 +408,8 @@ std::string FindingReadme(const sim::ProgramCheckOptions& options,
   }
   return absl::StrCat(
       out,
-      "\nstate/ is the directory as the power loss left it, acks "
-      "what had been acknowledged,\nand verify the command that "
-      "fails there.\n");
+      "\nstate/ is the directory after the power loss. The file acks lists the "
+      "acknowledgements,\nand the file verify contains the failing check.\n");
 }
 
 std::string ProgramJson(const sim::ProgramCheckOptions& options,

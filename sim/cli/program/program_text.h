@@ -21,8 +21,8 @@ int ExitCodeOf(const sim::ProgramCheckResult& result);
 std::string SummaryText(const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result);
 
-// What follows the findings: further tests, what was not tested, the verdict
-// and the score.
+// What follows the findings: further tests, what was not tested, what held, and
+// the score.
 std::string ClosingText(const reports::Style& style,
                         const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result);
@@ -35,6 +35,7 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
     const sim::ProgramCheckResult& result, std::size_t number,
     const std::vector<std::string>& folders);
 
+// The whole text output. It ends with a PASS, FAIL or INCONCLUSIVE line.
 std::string ProgramText(const reports::Style& style,
                         const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result,

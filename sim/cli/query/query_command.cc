@@ -30,8 +30,9 @@ std::optional<std::pair<std::string, std::string>> Obstacle(
   if (!model.ok()) return std::nullopt;  // sim::Run reports the error
   const Slice name = settings::NameOf(sim::Kv(scenario).replication.model);
   if (!absl::c_linear_search(model->operations, wire::OpKind::kQuery)) {
-    return std::pair(absl::StrCat("model \"", name, "\" has no queries"),
-                     std::string("use replication.model = \"raft\""));
+    return std::pair(
+        absl::StrCat("model \"", name, "\" does not support queries"),
+        std::string("use replication.model = \"raft\""));
   }
   const auto& levels = model->read_levels;
   if (!query.level || absl::c_linear_search(levels, query.level->kind)) {
@@ -42,9 +43,10 @@ std::optional<std::pair<std::string, std::string>> Obstacle(
     absl::StrAppend(out, Slice(level).substr(0, level.find('(')));
   };
   return std::pair(
-      absl::StrCat("model \"", name, "\" has no reads at level \"",
-                   wire::LevelName(*query.level), "\" here"),
-      absl::StrCat("it has ", absl::StrJoin(levels, ", ", add_name)));
+      absl::StrCat("model \"", name, "\" does not support read level \"",
+                   wire::LevelName(*query.level), "\" in this scenario"),
+      absl::StrCat("supported levels: ",
+                   absl::StrJoin(levels, ", ", add_name)));
 }
 
 }  // namespace
@@ -73,7 +75,7 @@ int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options) {
     return Complain(result.status().message(), "change the scenario's design");
   }
   if (!sim::Kv(*result).answer) {
-    Err("INCONCLUSIVE   the run ended before the query was answered\n");
+    Err("INCONCLUSIVE   the run ended before the query completed\n");
     return sim::kInconclusive;
   }
   const absl::StatusOr<query::Answer>& answer = *sim::Kv(*result).answer;

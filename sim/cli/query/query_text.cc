@@ -121,15 +121,15 @@ std::string FootText(std::uint64_t seed, const Answer& answer,
                     texts == 1 ? " value that is not a number\n"
                                : " values that are not numbers\n");
   }
-  absl::StrAppend(&text, sim::CountText(answer.examined), " keys read in ",
+  absl::StrAppend(&text, sim::Plural(answer.examined, "key"), " read in ",
                   Counted(answer.groups.size(), "group"), ", ",
                   Counted(answer.pages, "page"), ", ",
                   sim::DurationText(took_ns), ", seed ", sim::SeedText(seed),
                   "\n");
   for (const query::GroupAnswer& group : answer.groups) {
-    absl::StrAppend(&text, "  group ", group.group.value(), ": as of entry ",
-                    group.at.index.value(), " of its log, by ",
-                    NodeName(group.node), "\n");
+    absl::StrAppend(&text, "  group ", group.group.value(),
+                    ": as of log entry ", group.at.index.value(),
+                    ", served by ", NodeName(group.node), "\n");
   }
   return text;
 }

@@ -23,6 +23,7 @@
 #include "sim/cli/terminal.h"
 #include "sim/explain/explainer.h"
 #include "sim/explain/failure.h"
+#include "sim/explain/oracle_words.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/report/cause_words.h"
 #include "sim/explain/report/observations.h"
@@ -98,8 +99,8 @@ std::vector<ExplainedStep> RulesOf(const sim::RunResult& result) {
       continue;
     }
     texts.insert(finding.text);
-    rules.push_back(
-        {finding.at, NodeName(finding.node), finding.rule, finding.text});
+    rules.push_back({finding.at, NodeName(finding.node), finding.rule,
+                     sim::FindingText(finding)});
   }
   for (auto rule = rules.rbegin(); rule != rules.rend(); ++rule) {
     const std::size_t count = std::exchange(more[rule->what], 0);
@@ -459,9 +460,10 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
   explanation.summary = failure.summary;
   if (failure.id == sim::kNotSeen) {
     explanation.story =
-        "\nNo rule is broken. Either the design withstands these faults now: "
-        "then change\n[expect]. Or the faults no longer do what they should: "
-        "`run --ledger` lists them.\n";
+        "\nNo rule was violated. If the design now tolerates these faults, "
+        "update [expect].\n"
+        "Otherwise the faults no longer have the intended effect; `run "
+        "--ledger` lists them.\n";
     return Print(common, explanation);
   }
   const absl::Status again = ExplainFailure(judged, failure, options.cause_runs,

@@ -51,7 +51,7 @@ std::string SlowText(const Explanation& e) {
 std::string RulesText(const std::vector<ExplainedStep>& rules) {
   std::string out;
   for (const ExplainedStep& rule : rules) {
-    absl::StrAppend(&out, TimeOf(rule.at), rule.node, "  rule \"", rule.what,
+    absl::StrAppend(&out, TimeOf(rule.at), "rule \"", rule.what,
                     "\": ", rule.more, "\n");
   }
   return out;
@@ -72,7 +72,9 @@ std::string FaultsText(const Explanation& e) {
                     PadRight(absl::StrCat("[", fault.id, "]"), 14), " ",
                     fault.kind, " on ", fault.target, ": ", fault.effect, "\n");
   }
-  if (left_out > 0) absl::StrAppend(&out, "  (", left_out, " earlier ones)\n");
+  if (left_out > 0)
+    absl::StrAppend(&out, "  (", Counted(left_out, "earlier fault"),
+                    " omitted)\n");
   if (e.idle_faults > 0) {
     absl::StrAppend(&out, "  (", Counted(e.idle_faults, "other"),
                     " had no effect)\n");
@@ -119,7 +121,7 @@ std::string EventsText(const std::vector<ExplainedStep>& events) {
   return out;
 }
 
-// "entry 17" in "has entry 17"; empty if the text names none.
+// "entry 17" in "stores entry 17"; empty if the text names none.
 std::string EntryIn(const std::string& what) {
   const std::size_t from = what.find("entry ");
   if (from == std::string::npos) return "";
@@ -128,7 +130,7 @@ std::string EntryIn(const std::string& what) {
 }
 
 // Joins the steps of one node at one moment into one line: "reports entry 17 as
-// durable, executes it (term 1), promises it to c5".
+// durable, applies it (term 1), acknowledges it to c5".
 std::string StepsText(const Explanation& e, const Style& style) {
   std::string out;
   for (std::size_t i = 0; i < e.steps.size();) {
@@ -156,7 +158,8 @@ std::string StepsText(const Explanation& e, const Style& style) {
     absl::StrAppend(&out, "\n");
   }
   if (e.steps_cut > 0) {
-    absl::StrAppend(&out, "  (", e.steps_cut, " more steps omitted)\n");
+    absl::StrAppend(&out, "  (", Counted(e.steps_cut, "more step"),
+                    " omitted)\n");
   }
   return out;
 }
@@ -210,8 +213,8 @@ std::string ExplanationText(const Explanation& e, const Style& style) {
     const std::string slow = Part(style, "Why it was slow", SlowText(e));
     if (e.waived.empty()) {
       return absl::StrCat(
-          "\nNothing is broken in this run.\n",
-          slow.empty() ? "  Clients were served evenly.\n" : slow, snapshots);
+          "\nNo violations in this run.\n",
+          slow.empty() ? "  No slow periods were found.\n" : slow, snapshots);
     }
     return absl::StrCat(
         "\nThis run passes, because its design or its scenario allows what "
@@ -220,18 +223,19 @@ std::string ExplanationText(const Explanation& e, const Style& style) {
   }
   return absl::StrCat(
       "\n", style.Paint(Color::kBad, e.violation), ": ", e.summary, "\n",
-      e.story, Part(style, "What was seen", RulesText(e.rules)),
+      e.story, Part(style, "Observed violations", RulesText(e.rules)),
       sim::CausesText(e.causes, e.why, style),
       Part(style, "What the nodes did", AccountText(e.account)),
       Part(style, "Faults before the failure", FaultsText(e)),
       Part(style, "When clients waited, and why", SlowText(e)), snapshots,
       Part(style, "Candidates that were not elected",
            ElectionsText(e.elections)),
-      Part(style, "Events on the nodes shortly before", EventsText(e.events)),
+      Part(style, "Node events shortly before the failure",
+           EventsText(e.events)),
       Part(style, "Nodes that halted", Lines(e.halts)),
       Part(style, "State of the nodes at the end", Lines(e.nodes)),
       Part(style, "Logs that differ", Lines(e.logs)),
-      Part(style, "Messages and durability behind it", StepsText(e, style)));
+      Part(style, "Related messages and disk operations", StepsText(e, style)));
 }
 
 std::string ExplanationJson(const Explanation& e) {

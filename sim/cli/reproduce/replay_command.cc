@@ -107,8 +107,8 @@ int CompareWithCapsule(const sim::Scenario& scenario,
         absl::c_count_if(trail->marks, [&](const sim::DigestMark& m) {
           return m.event_number <= result.events;
         }));
-    say(absl::StrCat("  the capsule's run: ", Counted(passed, "checkpoint"),
-                     partial ? " up to here" : " and the digest agree", "\n"));
+    say(absl::StrCat("  matches the capsule: ", Counted(passed, "checkpoint"),
+                     partial ? " so far" : " and the final digest", "\n"));
     return sim::kHeld;
   }
   // Repeat the run with this build, to find out whether this build is
@@ -119,14 +119,14 @@ int CompareWithCapsule(const sim::Scenario& scenario,
   const auto own = again.ok()
                        ? sim::FirstDifference(TrailOf(*again), result, partial)
                        : std::nullopt;
-  say("FAIL   the run differs from that of the capsule\n");
+  say("FAIL   the run does not match the capsule\n");
   // If files have changed, the first different event explains nothing.
   if (!other_host) say(CapsuleDivergenceReport(scenario, result.seed, *window));
   if (own) {
     say(absl::StrCat("  Two runs of this build differ as well:\n",
                      DivergenceReport(scenario, result.seed, *own)));
   } else if (other_host) {
-    say("  The run is deterministic here, so the warnings above name the "
+    say("  The run is deterministic here, so see the warnings above for the "
         "cause.\n");
   } else if (sim::HostSystemOf(scenario) != nullptr &&
              scenario.capsule->build == sim::BuildLine()) {
@@ -136,7 +136,8 @@ int CompareWithCapsule(const sim::Scenario& scenario,
   } else {
     say(
         absl::StrCat("  Two runs of this build agree, so the capsule is from a "
-                     "different program:\n  ",
+                     "different build:\n"
+                     "  ",
                      scenario.capsule->build, "\n"));
   }
   if (!force) {

@@ -98,13 +98,14 @@ class ShrinkSession {
     if (!shrunk.reproduced && prober_->stopped()) {
       Complain("the time ran out before the failure was seen again",
                absl::StrCat("a run takes ", sim::DurationText(first_real_ns_),
-                            ": give more with --for"));
+                            "; increase --for"));
       return sim::kInconclusive;
     }
     if (!shrunk.reproduced) {
-      return Complain("the failure does not occur again",
-                      absl::StrCat("see whether `", sim::ProgramName(),
-                                   " verify` finds two equal runs"));
+      return Complain(
+          "the failure could not be reproduced",
+          absl::StrCat("run `", sim::ProgramName(),
+                       " verify` to check that the run is deterministic"));
     }
     if (shrunk.start > 0 && !failure_.missed_limit()) PrintDrawn();
     return Finish(shrunk);
@@ -157,11 +158,12 @@ class ShrinkSession {
       std::string size;
       if (shrinker_ != nullptr) {
         const sim::ShrinkSize s = sim::SizeOf(shrinker_->best());
-        size = absl::StrCat(s.faults, " faults   ", s.operations,
-                            " operations   ", s.nodes, " nodes   ");
+        size = absl::StrCat(Counted(s.faults, "fault"), "   ",
+                            Counted(s.operations, "operation"), "   ",
+                            Counted(s.nodes, "node"), "   ");
       }
       const std::uint64_t runs = prober_ != nullptr ? prober_->runs() : 1;
-      status_.Show(absl::StrCat("  ", size, runs, " runs   ",
+      status_.Show(absl::StrCat("  ", size, Counted(runs, "run"), "   ",
                                 sim::DurationText(status_.elapsed_ns())));
     }
     return interrupted == 0 || closing_;
@@ -171,7 +173,7 @@ class ShrinkSession {
     if (!recorded_.empty() && recorded_ != failure_.id) {
       Err(absl::StrCat("warning: the capsule recorded ", recorded_,
                        ", but its run now shows ", failure_.id,
-                       "; that failure is shrunk\n"));
+                       "; shrinking that failure instead\n"));
     }
     if (common_.json) return;
     Out(absl::StrCat(
@@ -259,7 +261,7 @@ int ShrinkSession::FindFailure() {
   if (interrupted != 0) return sim::kInterrupted;
   if (sim::KilledFromOutside(answer)) {
     return FailTool(absl::UnavailableError(
-        "the worker was killed from outside twice (out of memory?)"));
+        "the worker was killed externally twice (out of memory?)"));
   }
   if (answer.fate == sim::JobFate::kAnswered && !answer.output.empty()) {
     return Complain(answer.output, "change the scenario's design");
@@ -347,7 +349,7 @@ bool ShrinkSession::PrepareOutput() const {
   std::error_code error;
   if (std::filesystem::equivalent(path, subject_, error)) {
     Complain(absl::StrCat("-o would overwrite the input \"", subject_, "\""),
-             "give another file: you need the input if the result is wrong");
+             "choose another output file");
     return false;
   }
   std::filesystem::create_directories(path.parent_path(), error);
@@ -416,7 +418,7 @@ int ShrinkSession::Verify(const std::string& path) {
   const auto refuse = [&](int code, const std::string& why) {
     Complain(absl::StrCat("the saved file ", why),
              "keep the original scenario and its seed; if the time ran out, "
-             "give more with --for");
+             "increase --for");
     return code;
   };
   const auto [saved, diagnostics] = sim::Load(path, {});
@@ -432,7 +434,7 @@ int ShrinkSession::Verify(const std::string& path) {
   }
   const auto result = sim::Run(*saved, OptionsOf(*saved));
   if (!result.ok() || sim::DigestText(result->digest) != digest_) {
-    return refuse(sim::kNotDeterministic, "does not repeat the shrunk run");
+    return refuse(sim::kNotDeterministic, "does not reproduce the shrunk run");
   }
   const sim::Verdict verdict = Judge(*saved, *result);
   if (verdict.undecided()) {
@@ -473,13 +475,14 @@ int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
     PrintJson(shrunk, path, verified);
   } else {
     Out(absl::StrCat(
-        interrupted != 0  ? "INTERRUPTED   the best so far"
-        : shrunk.complete ? "done"
-                          : "stopped early: a smaller scenario may exist",
-        " in ", sim::DurationText(status_.elapsed_ns()), " (",
-        sim::CountText(prober_->runs()), " runs, ",
+        interrupted != 0  ? "INTERRUPTED   after "
+        : shrunk.complete ? "done in "
+                          : "stopped early after ",
+        sim::DurationText(status_.elapsed_ns()), " (",
+        sim::Plural(prober_->runs(), "run"), ", ",
         sim::CountText(prober_->cached()), " cached). ",
-        verified ? absl::StrCat("Same violation, run twice, digest ", digest_)
+        shrunk.complete ? "" : "A smaller scenario may exist.\n",
+        verified ? absl::StrCat("Same violation in two runs, digest ", digest_)
                  : "NOT verified",
         "\n\n", NeededText(story), "\n", NotNeededText(story), "\nSaved    ",
         path, "\n  ", sim::ProgramName(), " run ", ShellQuoted(path), "\n"));

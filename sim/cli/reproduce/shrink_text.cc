@@ -94,7 +94,7 @@ std::vector<Row> RowsOf(const ShrinkStory& story) {
       row.note = sim::RangeText(t.operations[i], op.at);
     }
     if (i < t.any_value.size() && t.any_value[i]) {
-      row.note = absl::StrCat("any value, ", row.note);
+      row.note += row.note.empty() ? "any value size" : "; any value size";
     }
     rows.push_back(std::move(row));
   }
@@ -109,10 +109,10 @@ std::vector<Row> RowsOf(const ShrinkStory& story) {
       const sim::FaultTrigger& trigger = fault.trigger;
       row.at = trigger.from.value_or(0);
       row.note = absl::StrCat(
-          "or later, before the syscall ", trigger.text, " ", trigger.file,
+          "triggered by a later syscall: ", trigger.text, " ", trigger.file,
           trigger.after == 0
               ? ""
-              : ", which is held for " + sim::DurationText(trigger.after));
+              : ", delayed by " + sim::DurationText(trigger.after));
     } else if (!timed) {
       row.note = "when its trigger fires";
     }
@@ -209,8 +209,8 @@ std::string NeededText(const ShrinkStory& story) {
   }
   if (story.failure.missed_limit()) {
     return out +
-           "\nThe design and the load were kept, because the limit in "
-           "[expect] is meant for them.\n";
+           "\nThe design and the load were not shrunk, because the limit in "
+           "[expect] depends on them.\n";
   }
   std::vector<std::string> settings;
   for (const sim::ChangedSetting& setting :
@@ -221,7 +221,7 @@ std::string NeededText(const ShrinkStory& story) {
   return absl::StrCat(
       out, "\n",
       Folded(
-          absl::StrCat(story.shrunk.complete ? "Needed: " : "Perhaps needed: ",
+          absl::StrCat(story.shrunk.complete ? "Needed: " : "Possibly needed: ",
                        absl::StrJoin(settings, ", "), "."),
           "", "  "));
 }
@@ -304,7 +304,7 @@ std::string RegressionToml(const ShrinkStory& story) {
       &out,
       Folded(absl::StrCat("Shrunk by wringer from ", story.path,
                           ", whose seed was ", sim::SeedText(story.seed),
-                          ", in ", story.shrunk.runs, " runs of the search",
+                          ", in ", Counted(story.shrunk.runs, "run"),
                           story.shrunk.complete ? "." : "; stopped early."),
              "# ", "# "),
       sim::DumpDifferences(scenario));

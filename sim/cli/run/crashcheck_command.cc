@@ -44,10 +44,11 @@ bool AllApply(const CrashcheckOptions& options) {
                "plant a bug with --set 'mutants=[\"NAME\"]'");
     } else if (scenario) {
       Complain(absl::StrCat(given, " does not apply to a scenario"),
-               "leave out the scenario to check a storage engine alone");
+               "omit the scenario to check a storage engine alone");
     } else {
-      Complain(absl::StrCat(given, " applies only to a scenario"),
-               "name a scenario: crashcheck scenarios/smoke/three_nodes.toml");
+      Complain(
+          absl::StrCat(given, " applies only to a scenario"),
+          "specify a scenario: crashcheck scenarios/smoke/three_nodes.toml");
     }
     return false;
   }
@@ -60,16 +61,16 @@ std::optional<sim::StorageCheckOptions> Settled(
     const CrashcheckOptions& options) {
   sim::StorageCheckOptions check;
   if (options.journal != "on" && options.journal != "off") {
-    Complain(
-        absl::StrCat("--journal is on or off, not \"", options.journal, "\""));
+    Complain(absl::StrCat("--journal must be on or off, not \"",
+                          options.journal, "\""));
     return std::nullopt;
   }
   if (options.operations == 0) {
-    Complain("--ops is at least 1");
+    Complain("--ops must be at least 1");
     return std::nullopt;
   }
   if (options.states == 0) {
-    Complain("--states is at least 1");
+    Complain("--states must be at least 1");
     return std::nullopt;
   }
   check.engine =
@@ -82,8 +83,8 @@ std::optional<sim::StorageCheckOptions> Settled(
   for (const std::string& name : options.mutants) {
     const std::optional<Mutant> mutant = FindMutant(name);
     if (!mutant) {
-      Complain(absl::StrCat("no planted bug \"", name, "\""),
-               "engine/base/mutants.def lists them");
+      Complain(absl::StrCat("unknown mutant \"", name, "\""),
+               "`wringer mutants` lists them");
       return std::nullopt;
     }
     check.mutants.push_back(*mutant);
@@ -91,8 +92,8 @@ std::optional<sim::StorageCheckOptions> Settled(
   if (options.only.empty()) return check;
   const auto path = sim::ParseCrashPath(options.only);
   if (!path) {
-    Complain(absl::StrCat("\"", options.only, "\" is not a case"),
-             "give POINT.STATE, such as 17.5, or 17.5/3.1 with a crash in the "
+    Complain(absl::StrCat("invalid case \"", options.only, "\""),
+             "give POINT.STATE, such as 17.5, or 17.5/3.1 for a crash during "
              "recovery");
     return std::nullopt;
   }
@@ -116,8 +117,8 @@ std::string RepeatLine(const CrashcheckOptions& options,
 }
 
 std::string CountLine(const sim::StorageCheckResult& result) {
-  return absl::StrCat(sim::CountText(result.count.points), " crash points, ",
-                      sim::CountText(result.count.states), " distinct states, ",
+  return absl::StrCat(sim::Plural(result.count.points, "crash point"), ", ",
+                      sim::Plural(result.count.states, "distinct state"), ", ",
                       result.violation ? 1 : 0,
                       result.violation ? " violation" : " violations");
 }
@@ -127,15 +128,16 @@ std::string ScopeLines(const sim::StorageCheckOptions& check,
                        const sim::StorageCheckCount& count) {
   std::string text;
   if (count.recovery_points > 0) {
-    absl::StrAppend(&text, "       ", sim::CountText(count.recovery_points),
-                    " more crash points in recoveries\n");
+    absl::StrAppend(&text, "       ",
+                    sim::Plural(count.recovery_points, "more crash point"),
+                    " during recovery\n");
   }
   if (count.sampled > 0) {
-    absl::StrAppend(&text, "       sampled: ", sim::CountText(count.sampled),
-                    " of all ",
-                    sim::CountText(count.points + count.recovery_points),
-                    " crash points have more than ", check.states,
-                    " states; --states raises the bound\n");
+    absl::StrAppend(
+        &text, "       sampled: ", sim::CountText(count.sampled), " of ",
+        sim::Plural(count.points + count.recovery_points, "crash point"),
+        " had more than ", sim::Plural(check.states, "state"),
+        "; --states raises the limit\n");
   }
   return text;
 }
@@ -234,8 +236,8 @@ int Crashcheck(const CommonOptions& common, const CrashcheckOptions& options) {
   StatusLine status(common);
   const auto progress = [&](const sim::StorageCheckCount& count) {
     if (!status.Due()) return;
-    status.Show(absl::StrCat(sim::CountText(count.points), " crash points, ",
-                             sim::CountText(count.states), " distinct states"));
+    status.Show(absl::StrCat(sim::Plural(count.points, "crash point"), ", ",
+                             sim::Plural(count.states, "distinct state")));
   };
   const auto result = sim::CheckStorage(*check, progress);
   status.Clear();
@@ -259,7 +261,7 @@ int Crashcheck(const CommonOptions& common, const CrashcheckOptions& options) {
   }
   Out(absl::StrCat(style.Paint(Color::kBad, "FAIL"), "   ", CountLine(*result),
                    "\n", ViolationText(style, *result->violation),
-                   "\n  repeat this case\n    ",
+                   "\n  to reproduce:\n    ",
                    RepeatLine(options, *check, result->violation->path), "\n"));
   return code;
 }

@@ -288,9 +288,8 @@ class CrashSweep {
     }
     if (run.verdict.failing() != nullptr) failed_ = std::move(run);
     if (!status_.Due()) return;
-    status_.Show(absl::StrCat(sim::CountText(counts_.points), " crash points, ",
-                              sim::CountText(counts_.states),
-                              " distinct states"));
+    status_.Show(absl::StrCat(sim::Plural(counts_.points, "crash point"), ", ",
+                              sim::Plural(counts_.states, "distinct state")));
   }
 
   const CrashcheckOptions& options_;
@@ -307,8 +306,8 @@ class CrashSweep {
 };
 
 std::string CountLine(const CrashCounts& counts, bool failed) {
-  return absl::StrCat(sim::CountText(counts.points), " crash points, ",
-                      sim::CountText(counts.states), " distinct states, ",
+  return absl::StrCat(sim::Plural(counts.points, "crash point"), ", ",
+                      sim::Plural(counts.states, "distinct state"), ", ",
                       failed ? "1 violation" : "0 violations");
 }
 
@@ -316,22 +315,23 @@ std::string CountLine(const CrashCounts& counts, bool failed) {
 std::string ScopeLines(const CrashCounts& counts) {
   std::string text;
   if (counts.recovery_points > 0) {
-    absl::StrAppend(&text, "       ", sim::CountText(counts.recovery_points),
-                    " more crash points in recoveries\n");
+    absl::StrAppend(&text, "       ",
+                    sim::Plural(counts.recovery_points, "more crash point"),
+                    " during recovery\n");
   }
   if (counts.points < counts.changes) {
     absl::StrAppend(&text, "       sampled: the disks changed ",
-                    sim::CountText(counts.changes), " times\n");
+                    sim::Plural(counts.changes, "time"), "\n");
   }
   if (counts.untried > 0) {
-    absl::StrAppend(&text, "       not tried: ", sim::CountText(counts.untried),
-                    " more states of these crash points; --runs raises the "
-                    "bound\n");
+    absl::StrAppend(
+        &text, "       not tried: ", sim::Plural(counts.untried, "more state"),
+        " at these crash points; --runs raises the limit\n");
   }
   if (counts.undecided > 0) {
     absl::StrAppend(&text,
                     "       inconclusive: ", sim::CountText(counts.undecided),
-                    " of ", sim::CountText(counts.runs), " runs; ",
+                    " of ", sim::Plural(counts.runs, "run"), "; ",
                     counts.undecided_because, "\n");
   }
   for (const Mutant mutant : counts.unreached) {
@@ -380,9 +380,9 @@ int CrashcheckScenario(const CommonOptions& common,
   if (!scenario) return sim::kUsage;
   if (scenario->expect.violation) {
     return Complain("this scenario expects a violation",
-                    "crashcheck needs a scenario that passes");
+                    "crashcheck requires a scenario that passes");
   }
-  if (options.runs == 0) return Complain("--runs is at least 1");
+  if (options.runs == 0) return Complain("--runs must be at least 1");
   const std::uint64_t seed = ChooseSeed(options.seed, *scenario);
   const Style style = StyleFor(common, STDOUT_FILENO);
   if (!common.json && !common.quiet) {

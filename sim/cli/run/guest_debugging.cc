@@ -189,7 +189,8 @@ bool AddGuestDebugging(const CommonOptions& common,
       return true;
     }
     Complain(
-        "--syscalls, --pcap, --shell and --node need nodes that are programs",
+        "--syscalls, --pcap, --shell and --node require a scenario that runs "
+        "programs",
         "use --log, or `replay --gdb`");
     return false;
   }
@@ -200,7 +201,7 @@ bool AddGuestDebugging(const CommonOptions& common,
     const std::vector<NodeId> servers = sim::ReplicasOf(scenario);
     if (!absl::c_linear_search(servers, debug.node)) {
       Complain(
-          absl::StrCat("--node: there is no server \"", options.node, "\""),
+          absl::StrCat("--node: unknown server \"", options.node, "\""),
           absl::StrCat("the servers are n1 to ", NodeName(servers.back())));
       return false;
     }

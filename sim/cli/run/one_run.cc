@@ -62,13 +62,12 @@ std::string HistoryText(const std::string& path, const sim::PrintedRun& run) {
                                   : Counted(txns, "transaction");
   if (edn && (elle ? history.size() : txns) + scans > 0) {
     Err(absl::StrCat(
-        "warning: \"", path, "\" leaves out ", others, " and ",
-        Counted(scans, "scan"), "; a .jsonl file has them",
-        elle || txns == 0 ? "" : ", and a .elle.edn file the transactions",
-        "\n"));
+        "warning: \"", path, "\" omits ", others, " and ",
+        Counted(scans, "scan"), "; use .jsonl to include them",
+        elle || txns == 0 ? "" : ", or .elle.edn for the transactions", "\n"));
   }
   if (edn && !history.exchanges().empty()) {
-    Err(absl::StrCat("warning: \"", path, "\" leaves out ",
+    Err(absl::StrCat("warning: \"", path, "\" omits ",
                      Counted(history.exchanges().size(), "operation"),
                      " that only a .jsonl file can hold\n"));
   }

@@ -21,10 +21,11 @@ namespace {
 constexpr char kUsualCauses[] =
     "Look at the code that ran just before. The usual causes:\n"
     "  a global or static variable, which keeps its value from the last run\n"
-    "  the real clock, rand() or std::random_device, in place of the node's\n"
+    "  the real clock, rand() or std::random_device, instead of the node's "
+    "clock and random numbers\n"
     "  an order that depends on addresses: pointers as keys, Abseil's hash "
     "maps\n"
-    "  memory that is not initialised, threads, or real files and sockets\n";
+    "  uninitialized memory, threads, or real files and sockets\n";
 
 // Two runs, and the events where they begin to differ.
 struct Comparison {
@@ -106,7 +107,7 @@ std::string VerifyText(const sim::Scenario& scenario, std::uint64_t seed,
   }
   if (!both.window && both.cut_short()) {
     return absl::StrCat(
-        "INCONCLUSIVE   the runs are equal, but both were stopped after ",
+        "INCONCLUSIVE   the runs are identical, but both were stopped after ",
         sim::CountText(first.events), " events (run.limits.events)\n");
   }
   if (!both.window) {

@@ -51,10 +51,10 @@ void OnWallTimer(int) {
   const std::int64_t late = sim::HostNanos() - wall_end;
   if (late < kGrace || printing) return;
   constexpr char kEndless[] =
-      "INCONCLUSIVE   run.limits.wall passed, and an event does not end or is "
-      "very slow: a bug of the database or of the simulator\n";
+      "INCONCLUSIVE   run.limits.wall exceeded: an event hangs or is very "
+      "slow, which is a bug in the database or the simulator\n";
   constexpr char kStarved[] =
-      "INCONCLUSIVE   run.limits.wall passed, and the run got hardly any CPU "
+      "INCONCLUSIVE   run.limits.wall exceeded, but the run got almost no CPU "
       "time: the machine was busy, or the process was stopped\n";
   ssize_t written = 0;
   if (sim::ProcessCpuNanos() - cpu_at_look >= kGrace) {

@@ -40,8 +40,8 @@ std::optional<std::vector<Mutant>> Asked(const std::vector<std::string>& names,
       for (std::size_t i = 0; i < kAllMutants; ++i) {
         known.push_back(Info(Mutant(i)).name);
       }
-      Complain(absl::StrCat("no mutant is named \"", name, "\""),
-               DidYouMean(name, known, "engine/base/mutants.def lists them"));
+      Complain(absl::StrCat("unknown mutant \"", name, "\""),
+               DidYouMean(name, known, "`wringer mutants` lists them"));
       return std::nullopt;
     }
     mutants.push_back(*mutant);
@@ -164,7 +164,7 @@ class Score {
       lost_ = true;
       status_.Clear();
       Err(absl::StrCat(
-          "warning: a worker was killed from outside, so its run of seed ",
+          "warning: a worker was killed externally, so its run of seed ",
           sim::SeedText(job.seed), " does not count\n"));
       return;
     }
@@ -249,15 +249,14 @@ ScoreVerdict VerdictOf(const Score& score, const std::vector<Mutant>& waived) {
     all &= !required || board.Detected(i);
   }
   if (interrupted != 0) {
-    return {sim::kInterrupted, "INTERRUPTED",
-            "the table has the runs made so far"};
+    return {sim::kInterrupted, "INTERRUPTED", "the results are incomplete"};
   }
   // False alarms fail the score, because a check that also fails without a
   // mutant would seem to detect every mutant.
   const bool calm = board.FalseAlarms().empty();
   if (calm && score.lost()) {
     return {sim::kToolFailed, "FAIL",
-            "a run lost its worker twice (out of memory?)"};
+            "a run's worker was killed twice (out of memory?)"};
   }
   if (calm && all && board.clean_inconclusive() == board.clean_runs()) {
     return {sim::kInconclusive, "INCONCLUSIVE",
@@ -266,7 +265,7 @@ ScoreVerdict VerdictOf(const Score& score, const std::vector<Mutant>& waived) {
   if (calm && all) return {};
   if (calm && !score.complete()) {
     return {sim::kInconclusive, "INCONCLUSIVE",
-            "the time ran out; the table has the runs made so far"};
+            "the time ran out; the results are incomplete"};
   }
   std::string why = all ? "" : "required mutants were not detected";
   if (!calm) {
@@ -278,16 +277,16 @@ ScoreVerdict VerdictOf(const Score& score, const std::vector<Mutant>& waived) {
 }  // namespace
 
 int ScoreMutants(const CommonOptions& common, const ScoreOptions& options) {
-  if (options.runs == 0) return Complain("a score needs at least one run");
+  if (options.runs == 0) return Complain("--runs must be at least 1");
   auto mutants = Asked(options.mutants, /*all_if_empty=*/true);
   const auto waived = Asked(options.may_miss, /*all_if_empty=*/false);
   if (!mutants || !waived) return sim::kUsage;
   const auto base = LoadSwarmBase(common, "", options.settings);
   if (!base) return sim::kUsage;
   if (!common.json) {
-    Out(absl::StrCat(sim::BuildLine(), "   ", mutants->size(),
-                     " mutants, up to ", options.runs,
-                     " runs each, seeds from ",
+    Out(absl::StrCat(sim::BuildLine(), "   ",
+                     Counted(mutants->size(), "mutant"), ", up to ",
+                     Counted(options.runs, "run"), " each, seeds from ",
                      sim::SeedText(options.first_seed), "\n"));
   }
   Score score(common, options, *base, std::move(*mutants));

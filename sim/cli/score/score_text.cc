@@ -33,7 +33,7 @@ std::string Row(const sim::MutantScore& score, const reports::Style& style) {
       PadRight(Shown(sim::ModelOf(score.mutant)), kModelWidth),
       style.Paint(detected ? Color::kGood : Color::kBad,
                   PadRight(std::string(sim::StageName(score)), kStageWidth)));
-  absl::StrAppendFormat(&line, "%5d %5d %5d   ", score.runs, score.reached,
+  absl::StrAppendFormat(&line, "%5d %7d %8d   ", score.runs, score.reached,
                         score.infected);
   if (detected) {
     absl::StrAppend(&line, score.check, "  after ",
@@ -46,9 +46,9 @@ std::string Row(const sim::MutantScore& score, const reports::Style& style) {
 std::string CleanText(const sim::ScoreBoard& board,
                       const std::vector<std::string>& settings) {
   const auto alarms = board.FalseAlarms();
-  std::string text =
-      absl::StrCat("  ", alarms.size(), " of ", board.clean_runs(),
-                   " runs without a mutant failed");
+  std::string text = absl::StrCat("  ", alarms.size(), " of ",
+                                  sim::Plural(board.clean_runs(), "run"),
+                                  " without a mutant failed");
   if (board.clean_inconclusive() > 0) {
     absl::StrAppend(&text, ", ", board.clean_inconclusive(), " inconclusive");
   }
@@ -70,7 +70,7 @@ std::string ScoreText(const sim::ScoreBoard& board,
   std::string text = absl::StrCat(
       "  ", PadRight("mutant", kMutantWidth), PadRight("source", kSourceWidth),
       PadRight("model", kModelWidth), PadRight("", kStageWidth),
-      " runs reach infct   detected by\n");
+      " runs reached infected   detected by\n");
   std::size_t detected = 0;
   std::string missed;
   for (std::size_t i = 0; i < board.mutants().size(); ++i) {
@@ -86,10 +86,10 @@ std::string ScoreText(const sim::ScoreBoard& board,
                   " detected");
   if (detected > 0) {
     const sim::Effort effort = board.EffortOfDetection();
-    absl::StrAppend(&text, ": median ", effort.runs_median, " runs (",
-                    sim::DurationText(effort.simulated_ns_median),
-                    " simulated), p95 ", effort.runs_p95, " runs (",
-                    sim::DurationText(effort.simulated_ns_p95), ")");
+    absl::StrAppend(&text, ": median ", sim::Plural(effort.runs_median, "run"),
+                    " (", sim::DurationText(effort.simulated_ns_median),
+                    " simulated), p95 ", sim::Plural(effort.runs_p95, "run"),
+                    " (", sim::DurationText(effort.simulated_ns_p95), ")");
   }
   absl::StrAppend(&text, "\n", CleanText(board, settings));
   if (!missed.empty()) absl::StrAppend(&text, "  missed:", missed, "\n");

@@ -38,7 +38,7 @@ absl::StatusOr<sim::RunResult> RepeatCapsule(const sim::Scenario& capsule,
   if (audit) sim::HostSystemOf(capsule)->RecordCalls(&options);
   WR_ASSIGN_OR_RETURN(sim::RunResult result, sim::Run(capsule, options));
   if (sim::FirstDifference(trail, result, /*partial=*/false)) {
-    return absl::AbortedError("the run differs from the capsule's");
+    return absl::AbortedError("the run does not match the capsule");
   }
   return result;
 }
@@ -137,15 +137,15 @@ std::optional<std::string> OpenBundle(const CommonOptions&,
   }
   Complain(
       absl::StrCat("cannot open the bundle \"", path, "\": ", status.message()),
-      "use a complete file that `wringer bundle` has written");
+      "use a complete file created by `wringer bundle`");
   return std::nullopt;
 }
 
 int Bundle(const CommonOptions& common, const BundleOptions& options) {
   if (sim::image::IsBundle(options.finding)) {
     return Complain(
-        absl::StrCat("\"", options.finding, "\" is a bundle already"),
-        "name a finding, such as results/latest");
+        absl::StrCat("\"", options.finding, "\" is already a bundle"),
+        "specify a finding, such as results/latest");
   }
   const std::optional<std::string> file = CapsuleNamed(common, options.finding);
   if (!file) return sim::kUsage;
@@ -153,7 +153,7 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
   if (!capsule) return sim::kUsage;
   if (!capsule->capsule || !capsule->seed) {
     return Complain(absl::StrCat("\"", *file, "\" is not a capsule"),
-                    "name a finding, such as results/latest");
+                    "specify a finding, such as results/latest");
   }
   if (capsule->system != "programs") {
     return Complain("only findings with system = \"programs\" can be bundled",
@@ -170,8 +170,7 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
     Complain(absl::StrCat("the finding does not replay here: ",
                           result.status().message()),
              "bundle it in the directory and on the machine where it was "
-             "found; `replay` "
-             "says what differs");
+             "found; `replay` shows the differences");
     return absl::IsAborted(result.status()) ? sim::kNotDeterministic
                                             : sim::kUsage;
   }
@@ -186,7 +185,7 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
   }
   Out(absl::StrCat("Wrote ", path, " (",
                    SizeText(std::filesystem::file_size(path, error)),
-                   "). It has the capsule, and\n",
+                   "). It contains the capsule and:\n",
                    ContentsText(*capsule, *contents, common.verbose > 0),
                    "Check the list and the capsule's variables for secrets "
                    "before you share it.\n"));

@@ -53,7 +53,7 @@ absl::StatusOr<ComposeFiles> ResolveComposeFile(const std::string& path) {
     posix::Ended resolved = call(options + " config --format json");
     if (!resolved.ok()) {
       return absl::InvalidArgumentError(
-          absl::StrCat("`", tool, " config` has failed"));
+          absl::StrCat("`", tool, " config` failed"));
     }
     files.json = std::move(resolved.out);
     files.all_services =
@@ -79,7 +79,8 @@ std::string NextSteps(const sim::ComposeScenario& scenario,
   }
   return absl::StrCat(
       text,
-      "\nThen add a test driver, as the end of the file shows, and run:\n  ",
+      "\nThen add a test driver, as shown at the end of the file, and run:\n"
+      "  ",
       sim::ProgramName(), " run ", ShellQuoted(output), " --log node\n");
 }
 
@@ -88,7 +89,7 @@ std::string NextSteps(const sim::ComposeScenario& scenario,
 int InitFromCompose(const ComposeOptions& options, const std::string& output) {
   std::error_code error;
   if (std::filesystem::exists(std::filesystem::symlink_status(output, error))) {
-    return Complain(absl::StrCat("\"", output, "\" exists already"),
+    return Complain(absl::StrCat("\"", output, "\" already exists"),
                     "choose another name with -o FILE");
   }
   const absl::StatusOr<std::string> text = sim::ReadWholeFile(options.from);
@@ -122,9 +123,8 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
   }
   if (const absl::Status written = sim::WriteFile(output, scenario->toml);
       !written.ok()) {
-    return Complain(
-        written.message(),
-        "give -o a file in a directory that exists and can be written");
+    return Complain(written.message(),
+                    "the directory of the -o file must exist and be writable");
   }
   Out(NextSteps(*scenario, output));
   return sim::kHeld;

@@ -32,12 +32,13 @@ std::string InstallSteps(Slice text) {
     }
   }
   if (steps.empty()) return "";
-  return "First install its programs, in the directory of the file:\n" + steps;
+  return "First install the required programs in the scenario's directory:\n" +
+         steps;
 }
 
 int WriteFirst(Slice source, const std::string& path) {
   if (IsThere(path)) {
-    return Complain(absl::StrCat("\"", path, "\" exists already"),
+    return Complain(absl::StrCat("\"", path, "\" already exists"),
                     "choose another name with -o FILE");
   }
   const auto all = EmbeddedScenarios();
@@ -46,12 +47,11 @@ int WriteFirst(Slice source, const std::string& path) {
   WR_CHECK(file != all.end());
   const absl::Status written = sim::WriteFile(path, file->text);
   if (!written.ok()) {
-    return Complain(
-        written.message(),
-        "give -o a file in a directory that exists and can be written");
+    return Complain(written.message(),
+                    "the directory of the -o file must exist and be writable");
   }
   Out(absl::StrCat("Wrote ", path,
-                   ". Its comments say what to try. To run it:\n  ",
+                   ". See its comments for things to try. To run it:\n  ",
                    sim::ProgramName(), " ", ShellQuoted(path), "\n",
                    InstallSteps(file->text)));
   return sim::kHeld;
@@ -78,7 +78,7 @@ int WriteSystem(const std::string& name, const std::string& path) {
   if (close.size() == 1 && !close_source.empty()) {
     return WriteFirst(close_source, path);
   }
-  return Complain(absl::StrCat("init cannot write \"", name, "\""),
+  return Complain(absl::StrCat("unknown example \"", name, "\""),
                   close.size() > 1
                       ? absl::StrCat("choose one of: ", Listed(close))
                       : WithSuggestion(name, known,

@@ -37,8 +37,9 @@ std::string MutantsText(const std::vector<MutantInfo>& mutants,
       absl::StrAppend(&out, "    ", line, "\n");
     }
   }
-  return absl::StrCat(out, "\nTo hunt one:\n  ", sim::ProgramName(),
-                      " score --mutant ", mutants[0].name, "\n");
+  return absl::StrCat(out, "\nTo test whether the swarm detects one:\n  ",
+                      sim::ProgramName(), " score --mutant ", mutants[0].name,
+                      "\n");
 }
 
 }  // namespace
@@ -56,7 +57,7 @@ int ListMutants(const CommonOptions& common, const MutantsOptions& options) {
   if (mutants.empty()) {
     return Complain(
         absl::StrCat("no planted bug mentions \"", options.word, "\""),
-        "leave the word out to see all");
+        "omit the word to list all");
   }
   Out(common.json ? MutantsJson(mutants)
                   : MutantsText(mutants, StyleFor(common, 1)));

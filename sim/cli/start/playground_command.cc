@@ -48,15 +48,20 @@ int ServePlayground(const PlaygroundOptions& options) {
       options.folder.empty() ? FolderOfPlayground() : options.folder;
   if (folder.empty()) {
     return Complain("the playground is not built",
-                    "`scripts/wringer playground` builds it first");
+                    "run `scripts/wringer playground` to build it");
+  }
+  std::error_code error;
+  if (!fs::is_directory(folder, error)) {
+    return Complain(absl::StrCat("--dir: directory not found: ", folder),
+                    "omit --dir to serve the playground of this build");
   }
   const std::string port = absl::StrCat(options.port);
   const std::string address = absl::StrCat("http://127.0.0.1:", port, "/");
-  Out(absl::StrCat("The playground: ", address, "   (Ctrl-C ends it)\n"));
+  Out(absl::StrCat("Serving the playground at ", address,
+                   "   (press Ctrl-C to stop)\n"));
   // The current directory may belong to someone else, so nothing in it may run.
   // Leave it, because PATH may have a relative entry. With -I, Python imports
   // no module from its working directory or from PYTHONPATH.
-  std::error_code error;
   const std::string served = fs::absolute(folder, error).string();
   if (!error) fs::current_path("/", error);
   if (error) return Complain(absl::StrCat(folder, ": ", error.message()));

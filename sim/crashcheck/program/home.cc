@@ -61,7 +61,7 @@ absl::StatusOr<std::unique_ptr<Home>> Home::Make() {
   std::string path = absl::StrCat(folder, "/", kPrefix, "XXXXXX");
   if (::mkdtemp(path.data()) == nullptr) {
     return absl::FailedPreconditionError(
-        absl::StrCat("cannot make ", path, ": ", std::strerror(errno)));
+        absl::StrCat("cannot create ", path, ": ", std::strerror(errno)));
   }
   std::unique_ptr<Home> home(new Home(path));
   // Lock the file before it gets the name "lock". Otherwise RemoveAbandoned in

@@ -185,7 +185,7 @@ absl::Status Replay::Apply(const FileOperation& op) {
     default:
       break;
   }
-  if (file == nullptr) return absl::NotFoundError("the file is unknown");
+  if (file == nullptr) return absl::NotFoundError("unknown file");
   if (op.moved_in) return files_->MoveIn(*file, op.path);
   if (op.kind == Kind::kLink) return files_->LinkFile(*file, op.path);
   if (op.kind == Kind::kWrite) return Write(op, file);
@@ -252,7 +252,7 @@ absl::Status Replay::ApplySync(const FileOperation& op) {
     return absl::OkStatus();
   }
   const auto found = open_.find(op.file);
-  if (found == open_.end()) return absl::NotFoundError("the file is unknown");
+  if (found == open_.end()) return absl::NotFoundError("unknown file");
   SimFile& file = *found->second;
   const auto [low, high] = op.synced;
   if (widened_sync_ == nullptr && file.SyncExceeds(upto, low, high))

@@ -37,7 +37,7 @@ absl::Status SaveCase(const SavedCase& saved, Slice readme,
   std::error_code error;
   const std::string state = folder + "/state";
   if (!std::filesystem::create_directories(state, error)) {
-    return absl::UnavailableError(absl::StrCat("cannot make ", state));
+    return absl::UnavailableError(absl::StrCat("cannot create ", state));
   }
   WR_RETURN_IF_ERROR(WriteState(saved.state, state));
   WR_RETURN_IF_ERROR(WriteText(folder + "/acks", saved.acknowledgements));
@@ -58,9 +58,9 @@ bool IsSavedCase(const std::string& folder) {
 
 absl::StatusOr<SavedCase> LoadCase(const std::string& folder) {
   if (!IsSavedCase(folder)) {
-    return absl::NotFoundError(absl::StrCat(
-        "no saved power loss in ", folder,
-        ": a finding has the directory state and the file verify"));
+    return absl::NotFoundError(
+        absl::StrCat("no saved crash state in ", folder,
+                     ": expected a directory `state` and a file `verify`"));
   }
   WR_ASSIGN_OR_RETURN(DurableImage state, ReadState(folder + "/state"));
   SavedCase saved{std::move(state), ReadText(folder + "/acks"),

@@ -206,7 +206,7 @@ CheckOutcome Verifier::Finish(const Run& run, bool late) {
   verdict.broken = !late && code == kPrepareFailed &&
                    absl::StartsWith(verdict.message, kNotStarted);
   if (late) {
-    verdict.message = absl::StrCat("not finished after ", options_.seconds_max,
+    verdict.message = absl::StrCat("timed out after ", options_.seconds_max,
                                    " s (--verify-limit)");
   } else if (!verdict.good && verdict.message.empty()) {
     verdict.message = absl::StrCat("exit code ", code);
@@ -238,7 +238,7 @@ absl::StatusOr<CheckOutcome> Verifier::Check(
   WR_RETURN_IF_ERROR(Start(0, state, acknowledgements));
   if (const auto ended = Wait(budget)) return ended->second;
   Abandon();
-  return absl::DeadlineExceededError("the time is over");
+  return absl::DeadlineExceededError("time limit reached");
 }
 
 }  // namespace wringer::sim

@@ -52,7 +52,7 @@ std::string EventOf(const Op& trigger, FileNumber file) {
           name, " is written",
           same ? absl::StrCat(" at byte ", trigger.offset) : "");
     case Op::Kind::kResize:
-      return absl::StrCat(name, " gets the size ", trigger.offset);
+      return absl::StrCat(name, " is resized to ", trigger.offset);
     case Op::Kind::kRename:
       return absl::StrCat(name, " is renamed to ", ShownPath(trigger.to));
     case Op::Kind::kRemove:
@@ -99,7 +99,7 @@ std::string AdviceFor(const Recording& recording, const SmallestLoss& loss) {
     return absl::StrCat(
         "the new size of ", name,
         " can be durable before its bytes, which then read as zeros. Give each "
-        "record a checksum, and let the recovery drop an invalid tail");
+        "record a checksum, and discard an invalid tail during recovery");
   }
   if (!loss.lost.empty()) {
     return absl::StrCat(
@@ -112,14 +112,14 @@ std::string AdviceFor(const Recording& recording, const SmallestLoss& loss) {
   if (trigger.kind == Op::Kind::kWrite ||
       (trigger.kind == Op::Kind::kLink && trigger.first_name)) {
     return absl::StrCat(name,
-                        " is visible before the change is complete. Let "
-                        "the recovery accept this state, or ",
+                        " is visible before the change is complete. Handle "
+                        "this state during recovery, or ",
                         replace);
   }
   return absl::StrCat(
       "the change takes several steps, and the directory is invalid after the ",
       Describe(trigger),
-      ". Let the recovery finish or undo it, or make it with one rename");
+      ". Finish or undo it during recovery, or use a single rename");
 }
 
 class SyncWriter {

@@ -57,7 +57,7 @@ class FurtherTests {
         result_(*result) {}
 
   absl::Status Run() {
-    const std::string times = "the test of modification times";
+    const std::string times = "the modification time test";
     WR_RETURN_IF_ERROR(Note(times, CheckTimes(/*old=*/true)));
     WR_RETURN_IF_ERROR(Note(times, CheckTimes(/*old=*/false)));
     if (options_.also_recovery) {
@@ -79,7 +79,7 @@ class FurtherTests {
  private:
   absl::Status Note(const std::string& test, const absl::Status& status) {
     if (!absl::IsDeadlineExceeded(status)) return status;
-    NoteCutShort(absl::StrCat("the time ended before ", test, " did"));
+    NoteCutShort(absl::StrCat("time ran out before ", test, " finished"));
     return absl::OkStatus();
   }
 
@@ -129,11 +129,11 @@ class FurtherTests {
     finding.lost = {
         old ? "the new modification time of overwritten files"
             : "the bytes of a write, but not its modification time"};
-    finding.advice =
-        absl::StrCat("compare contents or a version number, not times: ",
-                     old ? "new bytes can reach the disk before their time, "
-                           "and fdatasync does not save the time"
-                         : "a new time can reach the disk before the bytes");
+    finding.advice = absl::StrCat(
+        "compare contents or a version number, not times: ",
+        old ? "new data can reach the disk before its modification time, which "
+              "fdatasync does not persist"
+            : "a new modification time can reach the disk before the data");
     const ProgramCrash& crash = states.crashes[failed.front()];
     WR_ASSIGN_OR_RETURN(
         DurableImage state,
@@ -185,7 +185,7 @@ class FurtherTests {
   absl::StatusOr<bool> CheckRecovery(const ProgramCrash& crash,
                                      const DurableImage&) {
     TestedRun recovery;
-    recovery.during = "while it recovers from an earlier power loss";
+    recovery.during = "during recovery from an earlier power loss";
     WR_RETURN_IF_ERROR(runner_.Trace(options_.verify, {}, runner_.seconds_max(),
                                      budget_, &recovery));
     result_.slow += recovery.recording.timed_out;
@@ -230,7 +230,7 @@ class FurtherTests {
     WR_RETURN_IF_ERROR(recovered);
     runner_.WriteAcks("");
     TestedRun repeat;
-    repeat.during = "when it runs again after an earlier power loss";
+    repeat.during = "during a second run after an earlier power loss";
     WR_RETURN_IF_ERROR(runner_.Trace(options_.run, {}, runner_.seconds_max(),
                                      budget_, &repeat));
     if (repeat.recording.exit_code != 0) {
@@ -246,18 +246,19 @@ class FurtherTests {
   void NoteBrokenRepeat(const ProgramCrash& crash, const DurableImage& state,
                         const std::string& said) {
     ProgramFinding finding;
-    finding.message = absl::StrCat("--run does not work any more: ", said);
+    finding.message = absl::StrCat("the second --run failed: ", said);
     for (const ProgramFinding& known : result_.findings) {
       if (KindOfMessage(known.message) == KindOfMessage(finding.message))
         return;
     }
-    finding.during = "and a recovery";
+    finding.during = "after recovery";
     finding.states = finding.checked = 1;
     finding.by_profile.resize(options_.profiles.size());
     finding.by_profile[crash.file_system] = 1;
     finding.needs_power_loss = crash.lost > 0;
     finding.advice =
-        "let the program remove or reuse what an interrupted run leaves, such "
+        "make the program remove or reuse what an interrupted run leaves "
+        "behind, such "
         "as lock files and temporary files";
     finding.saved =
         runner_.CaseOf(state, run_.acknowledgements[crash.acknowledgements]);
@@ -311,16 +312,15 @@ class FurtherTests {
       TestedRun run;
       const FileOperation* first = FirstToFail(full, from);
       const std::string what = describe(from);
-      run.during =
-          full ? absl::StrCat("with a disk that is full from the ", what, " on")
-               : absl::StrCat("if only sync number ", from + 1, " fails (",
-                              what, ")");
+      run.during = full ? absl::StrCat("if the disk fills up at the ", what)
+                        : absl::StrCat("if only sync number ", from + 1,
+                                       " fails (", what, ")");
       run.advice =
           full ? "check the result of each call, and acknowledge only what was "
                  "written"
           : first != nullptr && first->kind == FileOperation::Kind::kSyncAll
-              ? "use fsync, or syncfs and its result: sync() does not report "
-                "that bytes were lost"
+              ? "use fsync or syncfs, and check the result: sync() does not "
+                "report errors"
               : "stop when a sync fails, or write everything again: the next "
                 "sync succeeds without the lost bytes";
       // A program may try for ever to write to a full disk.

@@ -53,16 +53,16 @@ absl::Status ProbeGoodFolders(ProgramRunner* runner, const TestedRun& run,
                         check(last, run.acknowledgements.count()));
     if (verdict.good) continue;
     return absl::FailedPreconditionError(absl::StrCat(
-        "--verify fails although no power was lost: ", verdict.message));
+        "--verify fails even without a power loss: ", verdict.message));
   }
   WR_ASSIGN_OR_RETURN(const CheckOutcome verdict, check(first, 0));
   verifier.set_seconds_max(seconds);
   if (verdict.good) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "--verify fails on the directory as it was before --run: ",
-      verdict.message,
-      ". It may ask only for what $WRINGER_ACKS lists; or let --setup make "
-      "the first version"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("--verify fails on the directory as it was before --run: ",
+                   verdict.message,
+                   ". Require only the data that $WRINGER_ACKS lists, or "
+                   "create the initial state with --setup"));
 }
 
 absl::Status ProbeBadFolders(ProgramRunner* runner, const TestedRun& run,
@@ -98,8 +98,8 @@ absl::Status ProbeBadFolders(ProgramRunner* runner, const TestedRun& run,
   result->doubts.push_back(absl::StrCat(
       reads_acks ? "the check ignores the acknowledgements"
                  : "the check never read $WRINGER_ACKS",
-      ": it also passes if all that --run acknowledged is lost. It must fail "
-      "if the data of a line in $WRINGER_ACKS is missing"));
+      ": it also passes if everything that --run acknowledged is lost. It must "
+      "fail if the data for a line in $WRINGER_ACKS is missing"));
   return absl::OkStatus();
 }
 

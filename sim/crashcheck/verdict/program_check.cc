@@ -48,17 +48,16 @@ class ProgramCheck {
     if (absl::IsDeadlineExceeded(prepared)) {
       result_.cut_short.push_back(absl::StrCat(
           "no crash state was checked, because ",
-          prepared.message() == "--setup" ? "the time ended during --setup"
-          : budget_.IsOver()
-              ? "the time ended during the first runs of --verify"
-              : absl::StrCat("--verify was ", prepared.message())));
+          prepared.message() == "--setup" ? "time ran out during --setup"
+          : budget_.IsOver() ? "time ran out during the first runs of --verify"
+                             : absl::StrCat("--verify ", prepared.message())));
     } else {
       WR_RETURN_IF_ERROR(prepared);
       WR_RETURN_IF_ERROR(Test());
     }
     if (result_.slow > 0) {
       result_.cut_short.push_back(
-          "a check ran out of time once, but not when it was repeated. The "
+          "a check timed out once, but passed when it was repeated. The "
           "machine may be busy; --verify-limit gives it more time");
     }
     if (options_.score && VerdictOf(result_) == ProgramVerdict::kPass) {
@@ -96,7 +95,7 @@ class ProgramCheck {
     if (!absl::IsDeadlineExceeded(probed) || budget_.IsOver()) return probed;
     // The search may still find a failure.
     result_.cut_short.push_back(absl::StrCat(
-        "the check must fail on an empty or stale directory, but there it was ",
+        "the check must fail on an empty or stale directory, but it ",
         probed.message()));
     return absl::OkStatus();
   }
@@ -126,7 +125,8 @@ class ProgramCheck {
     if (!recording.timed_out) return CheckEnd();
     result_.cut_short.push_back(absl::StrCat(
         "--run did not end within ", limit,
-        " s, so it was killed, and only what it had done was tested. Start a "
+        " s, so it was killed, and only its operations up to that point were "
+        "tested. Start a "
         "server in the background (server & client), or give it more time with "
         "--for "
         "and --run-limit"));
@@ -138,7 +138,7 @@ class ProgramCheck {
     std::string said = run_.said;
     if (result_.asynchronous) {
       absl::StrAppend(&said, said.empty() ? "" : ". ",
-                      "It asked for asynchronous I/O (io_uring or io_submit), "
+                      "It requested asynchronous I/O (io_uring or io_submit), "
                       "which is refused because it cannot be traced. Disable "
                       "it if the program has an option for that");
     }

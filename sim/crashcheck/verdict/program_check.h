@@ -87,7 +87,7 @@ struct ProgramStep {
 // most five findings are explained; the others have only a message and counts.
 struct ProgramFinding {
   std::string message;
-  std::string during;  // names an extra test: "while it recovers from ..."
+  std::string during;  // names an extra test: "during recovery from ..."
   std::size_t states = 0;
   std::size_t checked = 0;              // states checked in the same test
   std::vector<std::size_t> by_profile;  // `states`, counted per file system

@@ -46,7 +46,7 @@ std::string LastLine(int file) {
 }
 
 std::string NotFinished(int seconds) {
-  return absl::StrCat("not finished after ", seconds, " s (--verify-limit)");
+  return absl::StrCat("timed out after ", seconds, " s (--verify-limit)");
 }
 
 // Waits until the process ends. Returns false on timeout.
@@ -76,7 +76,7 @@ void TestedRun::CollectAcks(bool ended_well, const std::string& before) {
 absl::Status CommandStatus(Slice option, int code, const std::string& said) {
   if (code == 0) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat(option, " ended with exit code ", code,
+      absl::StrCat(option, " failed with exit code ", code,
                    said.empty() ? "" : absl::StrCat(": ", said)));
 }
 
@@ -175,7 +175,7 @@ absl::StatusOr<DurableImage> ProgramRunner::CompareReplay(
     if (replay->widened_sync() == nullptr) continue;
     found.push_back(absl::StrCat(
         "the ", Describe(*replay->widened_sync()),
-        " (msync or O_SYNC): the file also had a new size, so the test took "
+        " (msync or O_SYNC): the file also had a new size, so the test treated "
         "its other bytes as synced, although they may be lost. Call fsync "
         "after the size changes"));
     break;

@@ -68,7 +68,7 @@ absl::Status Command(std::string line,
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(absl::StrCat(
-      "this needs root and loop devices, and here \"", line, "\" fails"));
+      "this requires root and loop devices; \"", line, "\" failed"));
 }
 
 // Returns an open loop device for `file`, or -1. It is freed after its last
@@ -115,7 +115,7 @@ class RealDevice {
                    0600));
     if (::truncate(device_.c_str(), kDeviceBytes) != 0) {
       return absl::FailedPreconditionError(
-          absl::StrCat("cannot make ", device_, ": ", std::strerror(errno)));
+          absl::StrCat("cannot create ", device_, ": ", std::strerror(errno)));
     }
     // Without -b, a small ext4 gets smaller blocks than a real disk has.
     const std::string force =
@@ -251,7 +251,7 @@ absl::StatusOr<std::vector<RealCrash>> CutRealPower(
   const OwnMounts mounts;
   if (!mounts.good()) {
     return absl::FailedPreconditionError(
-        "a real file system needs root, to mount it");
+        "mounting a real file system requires root");
   }
   RealDevice device(file_system, run);
   WR_RETURN_IF_ERROR(device.Prepare(late));

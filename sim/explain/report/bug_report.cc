@@ -75,8 +75,8 @@ std::string ConfigurationSection(const reports::RunReport& report) {
 
 std::string StepsSection(const reports::RunReport& report) {
   std::string out =
-      "## Steps to reproduce\n\n1. Start the nodes and the workload. Times "
-      "count from here.\n";
+      "## Steps to reproduce\n\n1. Start the nodes and the workload. Times are "
+      "relative to this point.\n";
   std::size_t number = 1;
   for (std::size_t i = 0;
        !report.stories.empty() && i < report.stories[0].steps.size(); ++i) {
@@ -157,7 +157,7 @@ std::string ReplaySection(const reports::RunReport& report) {
   program.erase(0, program.rfind('/') + 1);
   std::string out = absl::StrCat(
       "## Replay\n\nWith the same versions, the attached `capsule.toml` "
-      "repeats the run exactly (seed ",
+      "reproduces the run exactly (seed ",
       report.seed, ", digest ", reports::DigestText(report.digest), "):\n\n",
       CodeBlock(absl::StrCat(program, " replay capsule.toml"), "sh"));
   if (report.scenario_text.size() > kMaxInlineScenario) return out;

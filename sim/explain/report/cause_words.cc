@@ -45,7 +45,7 @@ std::string NeededFaultsText(const Ledger& ledger, const Causes& causes) {
 std::string FaultEvidenceText(const Causes& causes) {
   const std::size_t needed = causes.faults.size();
   if (causes.faults_fired == 0) return "";
-  if (needed == 0) return " It also appears without any fault.";
+  if (needed == 0) return " It also occurs without faults.";
   std::string text;
   if (needed < causes.faults_fired) {
     text = absl::StrCat(" ", needed, " of the ", causes.faults_fired,
@@ -55,9 +55,9 @@ std::string FaultEvidenceText(const Causes& causes) {
   if (!causes.minimal()) return text;
   return absl::StrCat(
       text,
-      needed == 1 ? " It does not occur without any fault."
-                  : " It does not occur with all but one of the needed "
-                    "faults, but some may only affect the timing.",
+      needed == 1 ? " It does not occur in a run without faults."
+                  : " Removing any one of the needed faults prevents it, "
+                    "though some may only affect the timing.",
       needed < causes.faults_fired ? " Other faults may also be enough." : "");
 }
 
@@ -74,24 +74,23 @@ std::string MethodText(const RunResult& result, const Incident& incident,
       ".", FaultEvidenceText(causes));
   const std::string shift = reports::ShortDuration(kCrashShift);
   if (causes.timing == Timing::kMatters) {
-    absl::StrAppend(&text, " The moment of the last crash matters: the run ",
+    absl::StrAppend(&text, " The timing of the last crash matters: the run ",
                     "passes if it is moved by ", shift,
                     " in at least one direction.");
   } else if (causes.timing == Timing::kDoesNotMatter) {
-    absl::StrAppend(&text, " It also appears if the last crash comes ", shift,
+    absl::StrAppend(&text, " It also occurs if the last crash happens ", shift,
                     " earlier or later.");
   }
   if (causes.depends_on_seed) {
     absl::StrAppend(&text,
-                    " It depends on timing: one other seed was tried and did "
-                    "not show it, so "
-                    "a changed setting may hide it by chance.");
+                    " It depends on timing: a second seed did not reproduce "
+                    "it, so a changed setting may hide it by chance.");
   } else if (causes.seeds > 1) {
-    absl::StrAppend(&text, " It appears with ",
-                    Counted(causes.seeds - 1, "other seed"), ", too.");
+    absl::StrAppend(&text, " It also occurs with ",
+                    Counted(causes.seeds - 1, "other seed"), ".");
   }
   if (!causes.budget_ended) return text;
-  return absl::StrCat(text, " The budget ended before ",
+  return absl::StrCat(text, " The budget ran out before ",
                       causes.minimal() ? "all settings were tried"
                                        : "each suspected fault was tested",
                       "; --cause-runs allows more runs.");
@@ -100,6 +99,12 @@ std::string MethodText(const RunResult& result, const Incident& incident,
 std::string PriceText(const Price& then, const Price& now) {
   using reports::ShortDuration;
   if (then.write == 0 || now.write == 0) return "";
+  if (now.lost_leader && then.has_leader && !then.lost_leader) {
+    return absl::StrCat("A write then takes ", ShortDuration(then.write),
+                        " instead of ", ShortDuration(now.write),
+                        ". The faults missed its leader, so this run did not "
+                        "test its failover.");
+  }
   if (ShortDuration(then.write) == ShortDuration(now.write) &&
       ShortDuration(then.outage) == ShortDuration(now.outage)) {
     return "It has no measurable cost in this run.";
@@ -123,7 +128,7 @@ reports::ReportCauses ReportCausesOf(const JudgedRun& run,
     if (causes.faults.empty()) out.needed = "No planned fault is needed.";
     absl::StrAppend(&out.needed, " At the end of the load, ",
                     NodeNames(run.result.lost),
-                    " failed permanently, as run.core says.");
+                    " failed permanently, as configured by run.core.");
   }
   if (causes.needs_planted_bug) {
     absl::StrAppend(&out.method, " The run passes without its planted bug.");

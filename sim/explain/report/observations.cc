@@ -175,7 +175,7 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
     follow("The write", op_at(incident.finding->victim_op));
     follow("The wrong response", op_at(incident.finding->proof_op));
     for (const auto& call : incident.finding->exchanges) {
-      requests_.push_back({"The bytes of a request", nullptr, call.client,
+      requests_.push_back({"The raw data of a request", nullptr, call.client,
                            call.call_ns, call.return_ns});
     }
   } else if (incident.id == Info(Rule::kNoHalt).id) {
@@ -319,7 +319,7 @@ reports::ReportObservation ObservationRecorder::Describe(
     if (nodes == 1) out.title += ". The last file operations";
     for (const FileCall& call : calls) out.lines.push_back(call.Line(node));
     if (absl::StripSuffix(calls.back().text, kTruncates) == fault.interrupted) {
-      out.lines.back() += "  (the fault came before this call took effect)";
+      out.lines.back() += "  (the fault occurred before this call took effect)";
     } else if (SyncedInVain(calls.back().text, node, strike.losses)) {
       out.lines.back() += "  (this had not made the data durable yet)";
     }
@@ -357,7 +357,7 @@ reports::ReportObservation ObservationRecorder::Describe(
   for (const auto& [node, traffic] : request.traffic) {
     out.lines.push_back(absl::StrCat(
         "the client sent ", Counted(traffic.requests, "message"), " to ",
-        NodeName(node), ", which sent back ", traffic.responses));
+        NodeName(node), " and received ", traffic.responses));
   }
   absl::c_copy(request.payloads, std::back_inserter(out.lines));
   std::string result = "result: " + OutcomeText(history, op);
@@ -415,7 +415,7 @@ reports::ReportObservation ObservationRecorder::NewLogLines() const {
     }
   }
   reports::ReportObservation out{
-      passing_log_ ? "Log lines that no similar passing run has"
+      passing_log_ ? "Log lines that do not appear in similar passing runs"
                    : "Log lines that did not appear before the first fault"};
   if (lines.size() > kMaxNewLines) {
     absl::StrAppend(&out.title, " (", kMaxNewLines, " of ", lines.size(), ")");

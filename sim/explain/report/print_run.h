@@ -37,7 +37,7 @@ struct PrintedRun {
   JudgedRun judged() const { return {scenario, result, verdict}; }
 };
 
-// "3 nodes, raft, wal group 2 ms, 8 clients".
+// "3 nodes, raft, WAL group commit (2 ms), 8 clients".
 std::string DesignLine(const Scenario& scenario);
 // Fills the part of a RunReport that text and JSON output need. An HTML page
 // also needs the slower part in sim/explain/report/run_report_of.h.

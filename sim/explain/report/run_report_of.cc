@@ -13,7 +13,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "reports/history/describe.h"
+#include "reports/report/check_labels.h"
 #include "reports/report/from_history.h"
+#include "sim/explain/oracle_words.h"
 #include "sim/explain/report/cause_words.h"
 #include "sim/explain/report/node_logs.h"
 #include "sim/explain/report/program.h"
@@ -43,11 +45,11 @@ constexpr std::size_t kMaxKeptLogLines = 12;  // in a story
 
 // Describes what the fault changed, or why it changed nothing.
 std::string OutcomeText(const LedgerEntry& entry) {
-  if (!entry.fired) return "it did not fire";
+  if (!entry.fired) return "did not fire";
   if (!entry.effect.masked.empty() && entry.effect.count == 0) {
     return entry.effect.masked;
   }
-  if (entry.effect.count == 0) return "it changed nothing";
+  if (entry.effect.count == 0) return "no effect";
   return entry.effect.text;
 }
 
@@ -91,7 +93,7 @@ bool IsWaived(const Verdict& verdict, const std::string& id) {
 void FillHistoryChecks(const Verdict& verdict, RunReport* report) {
   for (const CheckResult& check : verdict.checks) {
     ReportCheck& one = report->checks.emplace_back();
-    one.name = check.name;
+    one.name = reports::CheckLabelsOf(check).property;
     one.result = ResultOf(check.status);
     one.guaranteed = check.guaranteed;
     const bool applies = one.result != ReportCheck::kNoted;
@@ -112,12 +114,14 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
   std::set<std::string> rules;
   for (const Finding& finding : run.result.findings) {
     if (!rules.insert(finding.rule).second) continue;
+    const std::string id = absl::StrCat("safety/", finding.rule);
     report->checks.push_back(
-        {.name = GuaranteeOf(finding.rule),
+        {.name = id,
          .result = ReportCheck::kViolated,
-         .expected = IsWaived(verdict, absl::StrCat("safety/", finding.rule)),
-         .summary = absl::StrCat("at ", reports::MomentText(finding.at), ", ",
-                                 NodeName(finding.node), ": ", finding.text)});
+         .expected = IsWaived(verdict, id),
+         .summary = DatedFindingText(finding),
+         .proof = {absl::StrCat(
+             "Violated property: ", GuaranteeOf(finding.rule), ".")}});
   }
   for (const reports::VerdictLine& line : report->lines) {
     if (line.of_oracle) continue;
@@ -176,12 +180,12 @@ std::string WhatWasDone(const RunReport& report) {
     unknown += bucket.unknown;
   }
   std::string out = absl::StrCat(
-      Plural(report.clients, "client"), " made ",
-      CountText(ok + failed + unknown), " operations in ",
+      Plural(report.clients, "client"), " issued ",
+      Plural(ok + failed + unknown, "operation"), " in ",
       DurationText(report.load_to_ns), ": ",
       failed + unknown == 0
-          ? "all were answered."
-          : absl::StrCat(CountText(ok), " were answered, ", CountText(failed),
+          ? "all succeeded."
+          : absl::StrCat(CountText(ok), " succeeded, ", CountText(failed),
                          " failed, ", CountText(unknown), " got no response."));
   if (report.failing() != nullptr) {
     absl::StrAppend(&out, " ", Capital(report.failing()->summary), ".");

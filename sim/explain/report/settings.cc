@@ -57,7 +57,10 @@ void Walk(const Table& table, const void* object, const void* standard,
            usual != nullptr ? usual : field.table().defaults(), key, out);
     } else if (field.form == Field::Form::kRows) {
       const std::size_t rows = field.count(object);
-      if (rows > 0) out->push_back({key, Counted(rows, "row"), "none", true});
+      if (rows > 0)
+        out->push_back({key,
+                        absl::StrCat(rows, rows == 1 ? " entry" : " entries"),
+                        "none", true});
     } else {
       const auto value = field.write(object);
       const auto usual = field.write(standard);

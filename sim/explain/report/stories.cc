@@ -11,6 +11,7 @@
 #include "reports/history/describe.h"
 #include "reports/report/from_history.h"
 #include "reports/report/story.h"
+#include "sim/explain/oracle_words.h"
 #include "sim/explain/report/words.h"
 #include "sim/explain/story_question.h"
 #include "sim/explain/verdict_words.h"
@@ -67,10 +68,9 @@ void Insert(const std::vector<ReportStep>& steps, ReportStory* story) {
 }
 
 ReportStep WrongStep(const Finding& finding, const RunReport& report) {
-  ReportStep step =
-      StepOnNode(report, finding.at, finding.node,
-                 absl::StrCat(NodeName(finding.node), ": ", finding.text, "."),
-                 absl::StrCat("Rule broken: ", GuaranteeOf(finding.rule), "."));
+  ReportStep step = StepOnNode(
+      report, finding.at, finding.node, Capital(FindingText(finding)) + ".",
+      absl::StrCat("Violated property: ", GuaranteeOf(finding.rule), "."));
   step.weight = ReportStep::kWrong;
   return step;
 }
@@ -100,12 +100,13 @@ ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
   const ReportFault& fault = report.faults[place];
   const LedgerEntry& entry = *ledger.Find(fault.id);
   const FaultTrigger& trigger = entry.fault.trigger;
-  std::string detail = absl::StrCat(
-      fault.need == ReportFault::kNeeded ? "Needed fault"
-      : fault.need == ReportFault::kSuspected
-          ? "Suspected fault"
-          : "It lost this write, but other faults lose one too. Fault",
-      ", named \u201c", fault.id, "\u201d");
+  std::string detail =
+      absl::StrCat(fault.need == ReportFault::kNeeded ? "Needed fault"
+                   : fault.need == ReportFault::kSuspected
+                       ? "Suspected fault"
+                       : "This fault lost the write, but other faults also "
+                         "lose writes. Fault",
+                   ", named \u201c", fault.id, "\u201d");
   if (fault.to_ns > fault.from_ns) {
     absl::StrAppend(&detail, ", until ", reports::MomentText(fault.to_ns));
   }
@@ -180,8 +181,8 @@ ReportStory StoryOfNodes(const JudgedRun& run, const Incident& incident,
       0, incident.waited_from.value_or(incident.at - kBeforeViolation));
   if (incident.of_oracle != nullptr) return story;
   story.rule = incident.invariant != nullptr
-                   ? absl::StrCat("The check \"", incident.invariant->name,
-                                  "\" must pass.")
+                   ? absl::StrCat("The assertion \"", incident.invariant->name,
+                                  "\" must hold.")
                    : Capital(absl::StrCat(
                          Info(incident.violation->result.rule).guarantee, "."));
   story.steps.push_back(OwnStep(run, incident, report));

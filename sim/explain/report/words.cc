@@ -10,10 +10,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "absl/strings/substitute.h"
 #include "engine/base/counted.h"
 #include "reports/history/describe.h"
 #include "reports/transactions/levels.h"
+#include "sim/explain/explainer.h"
 #include "sim/explain/incident.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/slow_spells.h"
@@ -44,30 +44,30 @@ struct KindWords {
 
 // The kinds of failures that the checks of a history find (reports/check).
 constexpr KindWords kKinds[] = {
-    {"stale-read", "answered a read with an old value"},
-    {"dirty-read", "showed a value that it did not keep"},
+    {"stale-read", "returned a stale value"},
+    {"dirty-read", "returned a value that was later lost"},
     {"split-brain", "had two leaders that served clients at once"},
     {"lost-update", "accepted two updates of one version and lost one"},
     {"conflict", "did not keep or merge concurrent writes correctly"},
     {"phantom",
-     "returned a value of a write that had failed, or that nobody made"},
+     "returned a value that was never written, or whose write had failed"},
     {"duplicate-apply", "applied one request twice"},
     {"divergence", "ended with replicas that hold different data"},
-    {"late-convergence", "did not bring all replicas to agree in time"},
-    {"non-linearizable", "gave responses that fit no order of operations"},
-    {"wrong-refusal", "refused an update that it had to accept"},
+    {"late-convergence", "did not converge in time"},
+    {"non-linearizable", "returned results that are not linearizable"},
+    {"wrong-refusal", "rejected an update that it should have accepted"},
     {"read-your-writes", "did not show a client its own write"},
     {"non-monotonic-read", "showed a client a newer value, then an older one"},
-    {"reordered-writes", "showed writes in another order than they were made"},
-    {"torn-scan", "answered a scan with data from several points in time"},
-    {"stale-scan", "answered a scan with old data"},
-    {"malformed-scan", "answered a scan with a wrong order, range or limit"},
-    {"wrong-count", "counted keys wrongly"},
+    {"reordered-writes", "made writes visible out of order"},
+    {"torn-scan", "returned a scan with data from several points in time"},
+    {"stale-scan", "returned a scan with stale data"},
+    {"malformed-scan", "returned a scan with the wrong order, range or limit"},
+    {"wrong-count", "returned a wrong key count"},
     {"early-expiry", "deleted a value that had not expired"},
     {"late-expiry", "returned a value after its time to live"},
     {"revived-value", "returned a value that had already expired"},
-    {"changed-sum", "showed accounts whose sum had changed"},
-    {"stale-holder", "accepted a write from a former holder of a lock"},
+    {"changed-sum", "changed the total balance of the accounts"},
+    {"stale-holder", "accepted a write from a stale lock holder"},
     {"no-expiry", "kept a value long after its time to live"},
     {"no-purge", "never freed the space of deleted or expired keys"},
 };
@@ -133,14 +133,15 @@ std::string ViolationHead(const PrintedRun& run) {
                             : "");
   }
   if (incident && incident->invariant != nullptr) {
-    return absl::StrCat(DesignName(run.scenario), " broke its invariant \"",
+    return absl::StrCat(DesignName(run.scenario), " violated its invariant \"",
                         incident->invariant->name, "\"");
   }
   const Slice broken = Info(violation.result.rule).broken;
   const bool had_fault =
       std::ranges::any_of(run.result.ledger.entries(), &LedgerEntry::fired);
   if (!had_fault && violation.result.rule == Rule::kServes)
-    return DesignName(run.scenario) + " stopped serving, without any fault";
+    return DesignName(run.scenario) +
+           " stopped serving requests without any fault";
   if (!broken.empty() &&
       (had_fault || !absl::StrContains(broken, "last fault")))
     return std::string(absl::StripSuffix(broken, "."));
@@ -166,7 +167,7 @@ std::string PassHead(const PrintedRun& run) {
   }
   if (v.stopped) {
     return absl::StrCat(
-        "The run was stopped early. Until then it did not show ",
+        "The run was stopped early. Up to that point it did not show ",
         v.expected.empty() ? "a failure" : v.expected, ".");
   }
   std::size_t effective = 0;
@@ -193,8 +194,8 @@ std::string PassHead(const PrintedRun& run) {
   if (order != nullptr && order->holds()) {
     return absl::StrCat(DesignName(run.scenario),
                         order->left_out == 0
-                            ? " gave only correct responses"
-                            : " answered all writes and strong reads correctly",
+                            ? " returned only correct results"
+                            : " handled all writes and strong reads correctly",
                         through);
   }
   return absl::StrCat(DesignName(run.scenario), " kept its guarantees",
@@ -221,7 +222,8 @@ FaultWords PartitionWords(const LedgerEntry& entry) {
             absl::StrCat(nodes, cut > 1 ? " were" : " was", " cut off")};
   }
   if (absl::StrContains(target, "->")) {
-    return {absl::StrCat("messages cut, ", target), "messages were cut"};
+    return {absl::StrCat("messages dropped, ", target),
+            "messages were dropped"};
   }
   return {absl::StrCat("network partition: ", target),
           "the network was partitioned"};
@@ -270,23 +272,22 @@ ReportEvidence ClientEvidence(const PrintedRun& run) {
   ReportEvidence one;
   one.text = "Clients saw no outage.";
   one.detail = absl::StrCat(
-      "The longest time in which no ", kind, " was answered was ",
+      "The longest period without a successful ", kind, " was ",
       DurationText(longest.length()), ". ",
-      CountText(run.result.metrics.operations.failed), " operations failed, ",
+      Plural(run.result.metrics.operations.failed, "operation"), " failed, ",
       CountText(run.result.metrics.operations.unknown), " got no response.");
   one.from_ns = std::max<std::int64_t>(0, longest.from_ns - longest.length());
   one.to_ns = longest.to_ns + longest.length();
   return one;
 }
 
-// The background work that took at least half of `time`: "n1 merged tables".
+// The background work that took at least half of `time`: "n1 ran a compaction".
 std::string WorkIn(const reports::RunReport& report,
                    const reports::Interval& time) {
   using Work = reports::ReportWork;
   static constexpr const char* kDid[] = {
-      "wrote full memory tables to its disk", "merged tables",
-      "wrote a checkpoint", "let writes wait until it had merged tables",
-      "replaced its data by a snapshot"};
+      "flushed memtables", "ran a compaction", "wrote a checkpoint",
+      "stalled writes during a compaction", "installed a snapshot"};
   std::map<std::pair<Work::Kind, std::int32_t>, Nanos> taken;
   for (const Work& work : report.works) {
     const Nanos both =
@@ -321,14 +322,13 @@ ReportEvidence CheckEvidence(const PrintedRun& run) {
   one.text = absl::StrCat("All ", all, " operations were checked.");
   const CheckResult* order = FindCheck(run.verdict, "linearizable");
   if (order != nullptr && order->left_out > 0) {
-    one.text =
-        absl::StrCat("All ", all, " operations were checked, but ",
-                     CountText(order->left_out),
-                     " weak reads not for their order: they guarantee none.");
+    one.text = absl::StrCat(
+        "All ", all, " operations were checked, except for the order of ",
+        Plural(order->left_out, "weak read"), ", which is not guaranteed.");
   }
   one.detail = absl::StrCat(Capital(one.detail), ".");
   if (held == 0) {
-    one.detail = guaranteed ? "They could not have broken any guarantee."
+    one.detail = guaranteed ? "They could not have violated any guarantee."
                             : "This design gives no guarantee.";
   }
   return one;
@@ -377,10 +377,9 @@ FaultWords WordsFor(const LedgerEntry& entry) {
     return {entry.effect.text, ""};
   }
   const FaultPhrases& phrases = InfoOf(entry.fault.kind).words;
-  const bool many = entry.nodes.size() > 1;
   const auto fill = [&](const char* one, const char* all) {
-    return absl::Substitute(many && all != nullptr ? all : one,
-                            NodesText(entry.nodes), entry.target);
+    return FaultPhrase(one, all, entry.nodes.size(), NodesText(entry.nodes),
+                       entry.target);
   };
   return {fill(phrases.now, phrases.now_many),
           fill(phrases.past, phrases.past_many)};
@@ -421,7 +420,7 @@ std::vector<ReportEvidence> SlowPartsOf(const PrintedRun& run,
     one.detail = Capital(absl::StrCat(why, "."));
     std::erase(group.starts, DurationText(time.from_ns));
     if (!group.starts.empty()) {
-      absl::StrAppend(&one.detail, " The same at ",
+      absl::StrAppend(&one.detail, " Also at ",
                       absl::StrJoin(group.starts, ", "), ".");
     }
     one.from_ns = std::max<Nanos>(0, time.from_ns - around);
@@ -461,19 +460,19 @@ std::vector<ReportEvidence> EvidenceFor(const PrintedRun& run,
                                           " events and the same digest.")});
   }
   if (!SystemOf(run.scenario).HasKey("mutants")) return out;
-  out.push_back({.text = "You can test the checks.",
-                 .detail = "This plants known bugs one by one and counts the "
-                           "runs until each is found:",
+  out.push_back({.text = "You can test the checks themselves.",
+                 .detail = "This command enables known bugs one at a time and "
+                           "counts the runs needed to find each:",
                  .command = absl::StrCat(ProgramName(), " score")});
   return out;
 }
 
 std::string LimitsOf(const PrintedRun& run) {
   std::string out =
-      "One seed is one order of events. Another seed may hit the design at a "
-      "worse moment.";
+      "Each seed tests only one order of events. Another seed may expose a "
+      "failure.";
   if (!run.path.empty()) {
-    absl::StrAppend(&out, " To try many: ", ProgramName(), " sweep ",
+    absl::StrAppend(&out, " To run many seeds: ", ProgramName(), " sweep ",
                     ShellQuoted(run.path));
   }
   return out;

@@ -329,12 +329,12 @@ std::uint64_t BlackBox::Resume(NodeId node) {
 
 CommandResult BlackBox::ChangeConfig(ConfigAction, NodeId,
                                      const std::vector<NodeId>&) {
-  return {false, "this system takes no commands"};
+  return {false, "this system does not support operator commands"};
 }
 
 CommandResult BlackBox::ChangeMembership(MembershipAction,
                                          const std::vector<NodeId>&, GroupId) {
-  return {false, "this system takes no commands"};
+  return {false, "this system does not support operator commands"};
 }
 
 }  // namespace wringer::sim

@@ -26,13 +26,12 @@ void RefuseCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
         fault.kind == FaultKind::kMembership || IsShardFault(fault.kind)) {
       diagnostics->Error(
           path + ".do",
-          absl::StrCat(NameOf(fault.kind),
-                       " is a command to Wringer's own database"),
-          "use a fault of the world, such as crash, partition or power-loss");
+          absl::StrCat(NameOf(fault.kind), " requires the built-in database"),
+          "use a generic fault, such as crash, partition or power-loss");
     }
     if (fault.trigger.kind == FaultTrigger::Kind::kMark) {
       diagnostics->Error(path + ".when",
-                         "this mark belongs to Wringer's own database",
+                         "this mark requires the built-in database",
                          "name one of your own `sometimes` assertions");
     }
     const bool holds_thread =
@@ -45,13 +44,13 @@ void RefuseCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
         !SystemOf(scenario).NemesisFactsOf(scenario).has_guests) {
       diagnostics->Error(
           path,
-          "only unmodified programs have symbols, signals and connections",
+          "symbols, signals and connections require an unmodified program",
           "use another trigger or kind of fault");
     } else if (fault.kind == FaultKind::kStall &&
                (!holds_thread ||
                 fault.nodes != std::vector{Target::Of(Role::kSame)})) {
       diagnostics->Error(path,
-                         "a stall holds the thread that sets off its trigger",
+                         "a stall applies only to the thread that triggers it",
                          "write when = { call = \"fsync\" }, node = \"same\"");
     }
   }
@@ -60,11 +59,12 @@ void RefuseCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 void CheckWorkload(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   const WorkloadSpec& workload = scenario.workload;
   if (workload.mix.total() == 0) {
-    diagnostics->Error("workload.mix", "no operation has a weight",
-                       "give put a weight");
+    diagnostics->Error("workload.mix", "all operation weights are zero",
+                       "set a positive weight, for example for put");
   }
   if (workload.pace.kind == PaceSpec::Kind::kOpen) {
-    diagnostics->Error("workload.pace", "these clients wait for each response",
+    diagnostics->Error("workload.pace",
+                       "these clients do not support an open-loop pace",
                        "use a closed pace: \"closed 50ms\"");
   }
   if (workload.pinned_clients > 0 &&
@@ -72,7 +72,7 @@ void CheckWorkload(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
       !diagnostics->IsWritten("capsule")) {
     diagnostics->Error(
         "workload.pinned_clients",
-        "availability is judged by the other clients, and none is left",
+        "the availability check requires at least one unpinned client",
         "raise workload.clients");
   }
   CheckLoadChanges(scenario, diagnostics);

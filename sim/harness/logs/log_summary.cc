@@ -84,9 +84,10 @@ LogLevel LevelOf(Slice line) {
 bool IsAboutConnectivity(Slice line) {
   return HasStem(
       line,
-      {"connect", "reconnect", "disconnect", "dial", "socket", "tcp", "timeout",
-       "timed out", "deadline", "unreachable", "peer", "broken pipe", "closed",
-       "eof", "heartbeat", "leader", "elect", "no answer", "took too long"});
+      {"connect", "reconnect",   "disconnect", "dial",        "socket",
+       "tcp",     "timeout",     "timed out",  "deadline",    "unreachable",
+       "peer",    "broken pipe", "closed",     "eof",         "heartbeat",
+       "leader",  "elect",       "no answer",  "no response", "took too long"});
 }
 
 void LogSummary::Add(NodeId node, Nanos at, Slice line) {

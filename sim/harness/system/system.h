@@ -51,7 +51,7 @@ struct SystemTraits {
 
 struct SystemWords {
   std::string title;           // the subject of a headline: "Raft"
-  std::string summary;         // "raft, wal group 2 ms"
+  std::string summary;         // "raft, WAL group commit (2 ms)"
   std::string design_class{};  // the names of its guarantees; may be empty
   std::string model{};  // groups the runs of a campaign; empty: System::name()
   std::string weakness{};  // appended to the reason of a waiver

@@ -33,7 +33,8 @@ ListTransaction::Tail ListTransaction::Parse(Slice key, Slice list) {
     if (!absl::ConsumePrefix(&parts.first, "v") ||
         !absl::SimpleAtoi(parts.first, &tail.last) ||
         !absl::SimpleAtoi(parts.second, &tail.number.emplace())) {
-      wrong = absl::StrCat(key, " has \"", element, "\", which nobody wrote");
+      wrong =
+          absl::StrCat(key, " has \"", element, "\", which was never written");
       break;
     }
     const reports::Tag known =

@@ -133,7 +133,7 @@ class AioSubmission {
       if (!request_.event_file.valid()) return -EBADF;
     }
     if (!S_ISREG(file_.status.st_mode) && !S_ISDIR(file_.status.st_mode)) {
-      return thread_.Refuse("AIO on something other than a file", EINVAL);
+      return thread_.Refuse("AIO on a non-file descriptor", EINVAL);
     }
     if (block_.aio_offset < 0) return -EINVAL;
     switch (block_.aio_lio_opcode) {

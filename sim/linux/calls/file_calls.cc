@@ -85,7 +85,7 @@ Outcome ChangeNamesIn(Thread& thread) {
         std::exchange(path, GuestPath(thread, folder, thread.arg(argument)));
     if (IsHiddenFromMirror(thread.kernel, path)) {
       return thread.Unsupported(
-          "a change of a name through an absolute symbolic link", EIO);
+          "a directory change through an absolute symbolic link", EIO);
     }
   }
   return ChangeName(thread, path, old_path);
@@ -463,7 +463,7 @@ std::shared_ptr<DiskRequest> EndOnDisk(Thread& thread, const TracedCall& call,
   if (const std::string problem = data.Problem(); !problem.empty()) {
     thread.kernel.Report(
         thread.process,
-        "a change that the simulated disk does not follow: " + problem);
+        "a file change that the simulated disk cannot track: " + problem);
   }
   return request;
 }
@@ -481,7 +481,8 @@ Outcome RunOnDisk(Thread& thread, Admission admit) {
     if (call.disk == nullptr) call.disk = admit(*data, traced);
     if (call.disk != nullptr && !call.disk->done) return thread.WaitForDisk();
     if (call.disk != nullptr && call.disk->error == ENOSPC) {
-      return thread.Refuse("more space on the node's disk", ENOSPC);
+      return thread.Refuse("allocation beyond the node's disk capacity",
+                           ENOSPC);
     }
     if (call.disk != nullptr && call.disk->error != 0) return -call.disk->error;
     call.begun = true;
@@ -531,9 +532,9 @@ void AddFileCalls(CallTable* table) {
   table->Handle(
       {SYS_fcntl}, ControlFile,
       Partial("`F_SETLEASE` and `F_NOTIFY` are refused. With `O_ASYNC`, a TCP "
-              "or UDP socket may send more `SIGIO` than on Linux. A process "
-              "group as the owner may be woken late if its members are younger "
-              "than the `F_SETOWN`."));
+              "or UDP socket may send more `SIGIO` than on Linux. If the owner "
+              "is a process group, members that start after the `F_SETOWN` may "
+              "be woken late."));
   table->HandleIf(
       SYS_mmap,
       {{3, MAP_SHARED | MAP_ANONYMOUS, MAP_SHARED}, {2, PROT_EXEC, PROT_EXEC}},

@@ -70,7 +70,7 @@ Outcome OperateOnSemaphores(Thread& thread) {
       sizeof(SharedPage::scratch) / sizeof(sembuf);
   const auto count = std::uint32_t(thread.arg(2));
   if (count > kMaxOperations) {
-    return thread.Refuse("this many operations in one semop", E2BIG);
+    return thread.Refuse("semop with too many operations", E2BIG);
   }
   const std::string given =
       thread.tracee.ReadBytes(thread.arg(1), count * sizeof(sembuf));
@@ -140,7 +140,7 @@ void AddMachineCalls(CallTable* table) {
   table->Handle({SYS_ioprio_get, SYS_getgroups},
                 [](Thread&) { return Outcome(0); });
   table->Ignore({SYS_sched_setaffinity, SYS_sched_setparam},
-                "There is one CPU, and the seed decides the schedule.");
+                "There is one CPU, and the seed determines the schedule.");
   table->Ignore(
       {SYS_mlock, SYS_mlock2, SYS_munlock, SYS_mlockall, SYS_munlockall},
       "The machine never swaps.");

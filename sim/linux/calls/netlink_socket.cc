@@ -136,7 +136,7 @@ NetlinkReply AnswerRouting(Thread& thread, const nlmsghdr& request,
   const int type = request.nlmsg_type;
   // Each kind of object has four types: new, delete, get and set.
   if (type % 4 != RTM_GETLINK % 4) {
-    thread.Refuse("a change of the network configuration", EPERM);
+    thread.Refuse("changing the network configuration", EPERM);
     return {EPERM};
   }
   if ((request.nlmsg_flags & NLM_F_DUMP) != 0) {

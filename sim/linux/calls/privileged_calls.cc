@@ -137,9 +137,10 @@ void AddPrivilegedCalls(CallTable* table) {
                         "with `EPERM`."));
   table->Handle({SYS_getpriority, SYS_setpriority}, GetOrSetPriority,
                 Partial("The nice value is stored and inherited, but the seed "
-                        "decides the schedule."));
+                        "determines the schedule."));
   constexpr Support kNoPriorities = Ignored(
-      "The seed decides the schedule. Raising a priority needs privileges, and "
+      "The seed determines the schedule. Raising a priority needs privileges, "
+      "and "
       "fails.");
   table->Handle({SYS_sched_setscheduler}, SetScheduler, kNoPriorities);
   table->Handle({SYS_ioprio_set}, SetIoPriority, kNoPriorities);

@@ -27,7 +27,7 @@ constexpr Support kOneNetwork =
 constexpr Support kNoDelays =
     Ignored("Data and acknowledgements are always sent at once.");
 constexpr Support kNoCongestion = Ignored("There is no congestion control.");
-constexpr Support kDefaultTimers = Ignored("The default of Linux applies.");
+constexpr Support kDefaultTimers = Ignored("The Linux default applies.");
 constexpr Support kPlainHandshake =
     Ignored("Every connection uses the plain handshake.");
 constexpr Support kMulticastSetting = Ignored("Multicast datagrams are lost.");
@@ -58,7 +58,7 @@ constexpr SocketOption kSocketOptions[] = {
     {SOL_SOCKET, SO_RCVTIMEO, "SO_RCVTIMEO", {}},
     {SOL_SOCKET, SO_SNDTIMEO, "SO_SNDTIMEO", {}},
     {SOL_SOCKET, SO_LINGER, "SO_LINGER",
-     Partial("A time of 0 resets the connection. `close` never waits.")},
+     Partial("A timeout of 0 resets the connection. `close` never waits.")},
     {SOL_SOCKET, SO_SNDBUF, "SO_SNDBUF", kFixedBuffers, kDefaultBuffer},
     {SOL_SOCKET, SO_RCVBUF, "SO_RCVBUF", kFixedBuffers, kDefaultBuffer},
     {SOL_SOCKET, SO_SNDBUFFORCE, "SO_SNDBUFFORCE", kPrivilegedOption},
@@ -72,9 +72,9 @@ constexpr SocketOption kSocketOptions[] = {
     {SOL_SOCKET, SO_OOBINLINE, "SO_OOBINLINE",
      Ignored("There is no urgent data.")},
     {SOL_SOCKET, SO_RCVLOWAT, "SO_RCVLOWAT",
-     Ignored("A socket is readable from the first byte on."), 1},
+     Ignored("A socket is readable as soon as one byte arrives."), 1},
     {SOL_SOCKET, SO_PASSCRED, "SO_PASSCRED",
-     Ignored("It concerns Unix sockets.")},
+     Ignored("It applies only to Unix sockets.")},
     {SOL_SOCKET, SO_TIMESTAMP, "SO_TIMESTAMP", kNoTimestamps},
     {SOL_SOCKET, SO_TIMESTAMPNS, "SO_TIMESTAMPNS", kNoTimestamps},
     {SOL_SOCKET, SO_TIMESTAMPING, "SO_TIMESTAMPING", kNoTimestamps},
@@ -82,8 +82,9 @@ constexpr SocketOption kSocketOptions[] = {
     {SOL_SOCKET, SO_ATTACH_FILTER, "SO_ATTACH_FILTER",
      Refused("There are no packet filters.")},
     {IPPROTO_IP, IP_PKTINFO, "IP_PKTINFO",
-     Partial("Reported on receipt. When sending, the route decides the source "
-             "address.")},
+     Partial(
+         "Reported on receipt. When sending, the route determines the source "
+         "address.")},
     {IPPROTO_IP, IP_TOS, "IP_TOS", kNoTrafficClasses},
     {IPPROTO_IP, IP_RECVTOS, "IP_RECVTOS", kNoTrafficClasses},
     {IPPROTO_IP, IP_TTL, "IP_TTL", kOneNetwork, 64},
@@ -244,7 +245,7 @@ std::optional<Outcome> CheckSocketOption(Thread& thread,
                                          const SocketOption* option) {
   if (option == nullptr) {
     return thread.Refuse(absl::StrCat("socket option ", thread.int_arg(2),
-                                      " of level ", thread.int_arg(1)),
+                                      " at level ", thread.int_arg(1)),
                          ENOPROTOOPT);
   }
   if (option->support.level == Support::Level::kUnsupported) {
@@ -407,7 +408,7 @@ Outcome Socket::Send(Thread& thread, OpenFile& file, const Transfer& from) {
     if (option == nullptr || level == SOL_SOCKET ||
         option->support.level >= Support::Level::kRefused) {
       return thread.Refuse(
-          absl::StrCat("control message ", type, " of level ", level), EINVAL);
+          absl::StrCat("control message ", type, " at level ", level), EINVAL);
     }
   }
   return Write(thread, file, from);

@@ -98,7 +98,7 @@ Outcome UseUnixSocket(Thread& thread, OpenFile& file) {
       break;
     case SYS_connect:
       if (NamesSocketOfHost(thread, thread.arg(1))) {
-        return thread.Refuse("connect to a Unix socket of the host",
+        return thread.Refuse("connect to a Unix socket on the host",
                              ECONNREFUSED);
       }
       return ConnectUnixSocket(thread, file);
@@ -188,9 +188,10 @@ void AddSocketCalls(CallTable* table) {
       Partial("TCP data that arrives after `SHUT_RD` cannot be read."));
   table->Handle({SYS_listen}, UseSocket,
                 Partial("The accept queue of a TCP socket has no limit."));
-  table->Handle({SYS_connect}, UseSocket,
-                Partial("A TCP socket that is connected again after a failure "
-                        "leaves its epoll sets and duplicates."));
+  table->Handle(
+      {SYS_connect}, UseSocket,
+      Partial("A TCP socket that reconnects after a failure is detached from "
+              "its epoll sets and duplicated descriptors."));
   table->Handle({SYS_setsockopt, SYS_getsockopt}, UseSocket,
                 Partial("See [socket options](#socket-options)."));
   table->Pass({SYS_socketpair});

@@ -320,7 +320,7 @@ Outcome ListInFixedOrder(Thread& thread, int directory) {
   if (!thread.tracee.WriteBytes(thread.arg(1), bytes)) return -EFAULT;
   if (::lseek(directory, left.empty() ? kEndOfListing : position, SEEK_SET) <
       0) {
-    return thread.Unsupported("a directory that cannot seek", errno);
+    return thread.Unsupported("a non-seekable directory", errno);
   }
   return std::int64_t(bytes.size());
 }
@@ -386,9 +386,10 @@ void AddStatCalls(CallTable* table) {
   constexpr Support kSimulatedTimes = Partial(
       "Writes update the modification time only for named files on the disk. "
       "Elsewhere, as in `/tmp`, only `mkdir`, `truncate`, and an `open` that "
-      "creates or truncates do. The change time follows it, `chmod` and "
-      "`utimensat`, but not `chown`, links or renames. The access time equals "
-      "it until a program sets it. A restart forgets both.");
+      "creates or truncates do. The change time is updated with it, and by "
+      "`chmod` and `utimensat`, but not by `chown`, links or renames. The "
+      "access time equals the modification time until a program sets it. A "
+      "restart resets the change and access times.");
   table->Handle({SYS_stat, SYS_lstat, SYS_fstat, SYS_newfstatat}, Stat,
                 kSimulatedTimes);
   table->Handle({SYS_statx}, StatExtended, kSimulatedTimes);

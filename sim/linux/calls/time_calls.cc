@@ -79,7 +79,7 @@ Outcome Sleep(Thread& thread) {
     return -EINVAL;
   }
   if (!plain && IsCpuClock(thread.int_arg(0))) {
-    return thread.Refuse("a sleep on a clock of CPU time", EINVAL);
+    return thread.Refuse("a sleep on a CPU-time clock", EINVAL);
   }
   if (absolute) {
     thread.SetDeadline(
@@ -310,13 +310,13 @@ void AddTimeCalls(CallTable* table) {
                         "readings (40 ns). Computing takes no time."));
   table->Handle({SYS_nanosleep}, Sleep);
   table->Handle({SYS_clock_nanosleep}, Sleep,
-                Partial("Clocks of CPU time are refused. A sleep does not "
-                        "notice if a fault sets the wall clock."));
+                Partial("CPU-time clocks are refused. A sleep is not affected "
+                        "if a fault sets the wall clock."));
   table->Handle({SYS_sched_yield}, Yield);
   table->Handle({SYS_alarm}, SetAlarm);
   table->Handle({SYS_setitimer, SYS_getitimer}, UseIntervalTimer);
   table->Handle({SYS_timer_create}, CreateTimer,
-                Partial("A timer on a clock of CPU time sends no signals. "
+                Partial("A timer on a CPU-time clock sends no signals. "
                         "Overruns are not counted."));
   table->Handle({SYS_timer_settime, SYS_timer_gettime, SYS_timer_getoverrun,
                  SYS_timer_delete},

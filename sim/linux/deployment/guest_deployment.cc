@@ -35,7 +35,7 @@ std::string SignalName(int signal) {
 }
 
 std::string AfterLine(Slice line) {
-  return line.empty() ? "" : " after: " + reports::PrintableText(line);
+  return line.empty() ? "" : " after printing: " + reports::PrintableText(line);
 }
 
 bool MayHang(const LivenessFacts& facts) {
@@ -306,20 +306,20 @@ void GuestDeployment::AddRemarks() {
   auto& remarks = guest_result().remarks;
   if (const std::uint64_t loops = guests_->stats().spin_loops; loops > 0) {
     remarks.emplace_back("busy waiting",
-                         absl::StrCat(Counted(loops, "loop"),
-                                      " without a syscall had to sleep"));
+                         absl::StrCat("preempted ", Counted(loops, "loop"),
+                                      " that made no syscalls"));
   }
   if (const std::string thread = guests_->DescribeBusyThread();
       !thread.empty() && loop().cut_short() == RunEnd::kWallLimit) {
     remarks.emplace_back(
         kBusyThreadRemark,
-        absl::StrCat("computing takes no simulated time, and this thread was "
-                     "computing when the real time ran out: ",
+        absl::StrCat("computation takes no simulated time, and this thread was "
+                     "still computing at the real-time limit: ",
                      reports::PrintableText(thread)));
   }
   if (has_crashed_) {
     remarks.emplace_back("crash",
-                         "`replay --gdb` opens the process; a saved finding "
+                         "`replay --gdb` debugs the process; a saved finding "
                          "has its stacks and core file in nodes/");
   }
   if (MayHang(testbed().result.liveness) && testbed().result.halts.empty()) {
@@ -331,8 +331,8 @@ void GuestDeployment::AddRemarks() {
     remarks.emplace_back(
         "unknown function",
         absl::StrCat("no server has a function named \"", pattern,
-                     "\". Write the whole name or use *; inlined and stripped "
-                     "functions have none"));
+                     "\". Use the full name or *; inlined and stripped "
+                     "functions cannot be matched"));
   }
 }
 

@@ -61,8 +61,8 @@ std::vector<std::string> MachineChanges(const std::string& recorded) {
   const std::pair<Slice, Slice> parts =
       absl::StrSplit(recorded, kFeaturesSeparator);
   if (parts.first != guest::MachineText()) {
-    changes.push_back(absl::StrCat("the capsule is from ", parts.first,
-                                   "; this is ", guest::MachineText()));
+    changes.push_back(absl::StrCat("the capsule was recorded on ", parts.first,
+                                   "; this machine is ", guest::MachineText()));
   }
   if (parts.second.empty()) return changes;  // an older capsule
   const std::vector<std::string> then = absl::StrSplit(parts.second, ' ');
@@ -83,7 +83,7 @@ std::string FileChange(const std::string& line, const guest::HostView& view) {
   const std::string& path = parts.second;
   const std::string real = view.RealPath(path);
   if (parts.first == kMissingWord) {
-    return IsPresent(view, path) ? real + " did not exist in the capsule's run"
+    return IsPresent(view, path) ? real + " did not exist in the recorded run"
                                  : "";
   }
   std::uint64_t hash = 0;
@@ -91,15 +91,15 @@ std::string FileChange(const std::string& line, const guest::HostView& view) {
     return absl::StrCat("\"", line, "\" in host.files has no hash");
   }
   if (!IsPresent(view, path))
-    return real + " is missing; the capsule's run used it";
+    return real + " is missing; the recorded run used it";
   if (path.ends_with('/')) {
     return HashOfListing(view, path) == hash
                ? ""
-               : real + " had other entries in the capsule's run";
+               : real + " had different entries in the recorded run";
   }
   return guest::ChangedHostFiles({{path, hash}}, view).empty()
              ? ""
-             : real + " is not the file that the capsule's run used";
+             : real + " has changed since the recorded run";
 }
 
 }  // namespace
@@ -139,7 +139,9 @@ std::vector<std::string> ChangesSince(const HostSpec& host,
   if (const std::size_t count = changes.size(); count > kMaxShown) {
     changes.resize(kMaxShown - 1);
     changes.push_back(
-        absl::StrCat(count - changes.size(), " more files differ"));
+        absl::StrCat(count - changes.size(), count - changes.size() == 1
+                                                 ? " more file differs"
+                                                 : " more files differ"));
   }
   return changes;
 }
@@ -151,18 +153,19 @@ CallComparison CompareAudits(const guest::Audit& first,
   const auto found = guest::FirstDifference(first.calls(), second.calls());
   if (!found) return both;
   std::string& text = both.difference;
-  text = absl::StrCat("  Two runs differ in syscall ", found->index + 1, ":\n");
+  text =
+      absl::StrCat("  Two runs diverge at syscall ", found->index + 1, ":\n");
   for (std::size_t i = found->index - std::min(found->index, kEqualCallsShown);
        i < found->index; ++i) {
     absl::StrAppend(&text, "    both    ", CallText(first.calls()[i]), "\n");
   }
   const auto shown = [](const std::optional<guest::CallRecord>& call) {
-    return call ? CallText(*call) : "no further call";
+    return call ? CallText(*call) : "no further syscall";
   };
   absl::StrAppend(&text, "    first   ", shown(found->first), "\n    second  ",
                   shown(found->second),
-                  "\n  The usual causes: the program uses the instruction "
-                  "rdrand, or a file of this machine\n  that changes.\n");
+                  "\n  Common causes: the program uses the rdrand instruction, "
+                  "or reads a host file\n  that changes.\n");
   return both;
 }
 

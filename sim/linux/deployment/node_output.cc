@@ -68,7 +68,7 @@ std::string NodeOutput::ReasonForExit(Nanos now) const {
 }
 
 std::string NodeOutput::Tail() const {
-  if (last_.empty()) return "\n    (it has printed nothing)";
+  if (last_.empty()) return "\n    (no output)";
   std::string text;
   for (const std::string& line : last_) absl::StrAppend(&text, "\n    ", line);
   return text;

@@ -280,7 +280,7 @@ absl::Status DataFolder::ApplyToName(const FileOperation& op) {
       return files_->Remove(op.path);
     default:
       const std::shared_ptr<SimFile> file = FileOf(op.file);
-      if (file == nullptr) return absl::NotFoundError("the file is unknown");
+      if (file == nullptr) return absl::NotFoundError("unknown file");
       return files_->LinkFile(*file, op.path);
   }
 }

@@ -39,14 +39,13 @@ constexpr char kNamespaceRemedy[] =
     "user.max_user_namespaces` must be above 0";
 constexpr char kPtraceRemedy[] =
     "Guests need ptrace. `sysctl kernel.yama.ptrace_scope` must be 0 or 1, and "
-    "no debugger or strace may follow the children of this process";
+    "no debugger or strace may be attached to this process's children";
 constexpr char kOverlayRemedy[] =
-    "Images need the overlay file system (`modprobe overlay`), and a cache "
-    "that "
-    "is on a local disk (WRINGER_CACHE)";
+    "Images need the overlay file system (`modprobe overlay`), and a cache on "
+    "a local disk (WRINGER_CACHE)";
 constexpr char kContainerRemedy[] =
-    "Check `volume`, `mounts` and `workdir`: each must be a directory or be "
-    "missing in the image, and cannot be created inside a mount";
+    "Check `volume`, `mounts` and `workdir`: each must be a directory in the "
+    "image or not exist there, and cannot be created inside a mount";
 constexpr char kKernelRemedy[] =
     "Guests need Linux 5.12 or later, with seccomp";
 
@@ -131,7 +130,8 @@ absl::Status MapUser(pid_t init, int user) {
       put("gid_map", absl::StrCat(user, " ", ::getegid(), " 1"))) {
     return absl::OkStatus();
   }
-  return StartError("map the user of the guests", errno, kNamespaceRemedy);
+  return StartError("set up the guests' user ID mapping", errno,
+                    kNamespaceRemedy);
 }
 
 absl::Status WhyInitEnded(const SandboxPlan& plan, const Descriptor& channel) {
@@ -144,7 +144,7 @@ absl::Status WhyInitEnded(const SandboxPlan& plan, const Descriptor& channel) {
   if (step.kind == RootStep::Kind::kEnterImage) {
     return StartError("mount an image", failure.error, kOverlayRemedy);
   }
-  return StartError(absl::StrCat("make ", step.path, " for the guests"),
+  return StartError(absl::StrCat("create ", step.path, " for the guests"),
                     failure.error,
                     plan.container ? kContainerRemedy : kNamespaceRemedy);
 }
@@ -153,21 +153,21 @@ absl::Status WhyInitEnded(const SandboxPlan& plan, const Descriptor& channel) {
 absl::StatusOr<Tracee> ForkInit(const SandboxPlan& plan) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
-    return StartError("make a socket", errno, "Raise `ulimit -n`");
+    return StartError("create a socket", errno, "Raise `ulimit -n`");
   }
   const Descriptor channel(ends[0]);
   const Descriptor other_end(ends[1]);
   constexpr long kFlags = CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS |
                           CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC | SIGCHLD;
   const pid_t id = pid_t(::syscall(SYS_clone, kFlags, 0, 0, 0, 0));
-  if (id < 0) return StartError("make namespaces", errno, kNamespaceRemedy);
+  if (id < 0) return StartError("create namespaces", errno, kNamespaceRemedy);
   if (id == 0) {
     ::close(channel.get());
     BecomeInit(plan, other_end.get());
   }
   absl::Status status = MapUser(id, plan.container ? 0 : kGuestUser);
   if (status.ok() && !Tracee::Seize(id)) {
-    status = StartError("trace a child", errno, kPtraceRemedy);
+    status = StartError("trace a child process", errno, kPtraceRemedy);
   }
   if (!status.ok()) {
     ::kill(id, SIGKILL);
@@ -269,7 +269,8 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
       ::bind(hub_.get(), reinterpret_cast<const sockaddr*>(&kHubAddress),
              sizeof kHubAddress) != 0 ||
       ::listen(hub_.get(), 1) != 0) {
-    return StartError("copy a socket of a child", errno, kPtraceRemedy);
+    return StartError("copy a socket from a child process", errno,
+                      kPtraceRemedy);
   }
   CallIn(init_, SYS_close, {std::uint64_t(hub)});
 
@@ -281,7 +282,7 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
   mounts.push_back(kRealProcFolder);
   for (const std::string& path : mounts) {
     const std::optional<struct stat> folder = Stat(path);
-    if (!folder) return StartError("look at " + path, errno, kNamespaceRemedy);
+    if (!folder) return StartError("access " + path, errno, kNamespaceRemedy);
     devices_.push_back(folder->st_dev);
   }
   procfs_ = devices_.back();
@@ -348,7 +349,7 @@ absl::StatusOr<Sandbox::Shell> Sandbox::StartShell(
     ::kill(tracee.id(), SIGKILL);
     tracee.Reap();
     ReapOrphans();
-    return StartError("make pipes", EMFILE, "Raise `ulimit -n`");
+    return StartError("create pipes", EMFILE, "Raise `ulimit -n`");
   }
   CallIn(tracee, SYS_setsid, {});
   const Arguments arguments = PlaceCommand(tracee, program, words, environment);

@@ -175,7 +175,7 @@ absl::StatusOr<std::string> UnpackBundle(const std::string& path,
       if (!std::filesystem::is_regular_file(
               std::filesystem::symlink_status(result + name, error))) {
         return absl::InvalidArgumentError(absl::StrCat(
-            "it lacks ", name + 1, ", so it is truncated or not a bundle"));
+            name + 1, " is missing; the file is truncated or not a bundle"));
       }
     }
     return "bundle-" + hash;

@@ -21,7 +21,7 @@ namespace {
 absl::Status CacheError(const std::string& path, int error) {
   return absl::UnavailableError(
       absl::StrCat("cannot write ", path, ": ", std::strerror(error),
-                   ". Set WRINGER_CACHE to a directory that you can write"));
+                   ". Set WRINGER_CACHE to a writable directory"));
 }
 
 // Other users must not reach the world-writable directories of an image.
@@ -76,7 +76,7 @@ absl::StatusOr<std::string> GetOrUnpack(const std::string& cache, Slice source,
                                         Unpacker unpack) {
   if (cache.empty()) {
     return absl::FailedPreconditionError(
-        "there is no cache directory. Set HOME or WRINGER_CACHE");
+        "no cache directory. Set HOME or WRINGER_CACHE");
   }
   const std::string trees = cache + "/trees/";
   WR_RETURN_IF_ERROR(MakePrivateDirectory(trees));

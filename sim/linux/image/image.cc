@@ -46,7 +46,7 @@ absl::StatusOr<std::string> FindFile(const std::string& root, Slice name) {
   WR_ASSIGN_OR_RETURN(const std::string path, ResolveInRoot(root, name));
   std::error_code error;
   if (fs::is_regular_file(root + path, error)) return root + path;
-  return Invalid("it lacks the file \"", name, "\"");
+  return Invalid("missing file \"", name, "\"");
 }
 
 absl::StatusOr<std::string> ReadSmallFile(const std::string& root, Slice name) {
@@ -93,7 +93,7 @@ bool MatchesTag(const std::string& known, const std::string& tag) {
 
 absl::StatusOr<const Json*> ChooseImage(const std::vector<Candidate>& all,
                                         const std::string& tag) {
-  if (all.empty()) return Invalid("it has no image for linux/amd64");
+  if (all.empty()) return Invalid("no image for linux/amd64");
   if (tag.empty() && all.size() == 1) return all.front().entry;
   std::vector<std::string> tags;
   for (const Candidate& candidate : all) {
@@ -103,8 +103,9 @@ absl::StatusOr<const Json*> ChooseImage(const std::vector<Candidate>& all,
       tags.push_back(known);
     }
   }
-  return Invalid(tag.empty() ? "it has several images" : "it has no such tag",
-                 ". Write PATH:TAG with one of: ", absl::StrJoin(tags, ", "));
+  return Invalid(
+      tag.empty() ? "the archive contains several images" : "tag not found",
+      ". Use PATH:TAG with one of: ", absl::StrJoin(tags, ", "));
 }
 
 absl::StatusOr<Manifest> ReadDockerManifest(const std::string& layout,
@@ -160,7 +161,7 @@ absl::StatusOr<Manifest> ReadOciManifest(const std::string& layout,
                         ChooseImage(all, std::exchange(tag, "")));
     path = BlobPath(*entry);
   }
-  return Invalid("its indexes form a loop");
+  return Invalid("the image indexes form a cycle");
 }
 
 // ---- unpacking; each function returns the hash of the configuration ----
@@ -183,7 +184,7 @@ absl::StatusOr<std::string> UnpackLayout(const std::string& layout,
                                          const ExtractOptions& options) {
   if (!IsLayout(layout)) {
     return Invalid(
-        "it has neither manifest.json nor an OCI layout. It may be truncated, "
+        "no manifest.json or OCI layout found. The archive may be truncated, "
         "or come from `docker export` instead of `docker save`");
   }
   WR_ASSIGN_OR_RETURN(const Manifest manifest,
@@ -192,14 +193,14 @@ absl::StatusOr<std::string> UnpackLayout(const std::string& layout,
                           : ReadOciManifest(layout, tag));
   WR_ASSIGN_OR_RETURN(const Json config, ReadJsonFile(layout, manifest.config));
   if (!IsForThisPlatform(config)) {
-    return Invalid("it is for ", TextMember(config, "os"), "/",
+    return Invalid("unsupported platform ", TextMember(config, "os"), "/",
                    TextMember(config, "architecture"),
                    ". Pull or build it with --platform linux/amd64");
   }
   const std::vector<std::string> expected =
       TextsOf(Member(Member(config, "rootfs"), "diff_ids"));
   if (expected.size() != manifest.layers.size()) {
-    return Invalid("its manifest and its configuration list different layers");
+    return Invalid("the manifest and the configuration list different layers");
   }
   for (std::size_t i = 0; i < expected.size(); ++i) {
     WR_ASSIGN_OR_RETURN(const std::string layer,
@@ -208,7 +209,7 @@ absl::StatusOr<std::string> UnpackLayout(const std::string& layout,
     if (!hash.ok())
       return Invalid("layer ", i + 1, ": ", hash.status().message());
     if (kDigestPrefix + *hash != expected[i]) {
-      return Invalid("layer ", i + 1, " is corrupt: its digest is not ",
+      return Invalid("layer ", i + 1, " is corrupt: expected digest ",
                      expected[i]);
     }
   }
@@ -249,7 +250,8 @@ absl::StatusOr<std::string> VersionOfSource(const std::string& path) {
     if (!it->is_symlink(error))
       files.insert(FileVersion(it->path()).value_or(""));
   }
-  if (error) return absl::ErrnoToStatus(error.value(), "cannot list it");
+  if (error)
+    return absl::ErrnoToStatus(error.value(), "cannot list the directory");
   return version + absl::StrJoin(files, "");
 }
 
@@ -302,13 +304,13 @@ absl::StatusOr<Image> LoadImage(const std::string& reference,
   }
   if (end == std::string::npos || end == 0) {
     return absl::NotFoundError(
-        "there is no such file. Wringer pulls no images, so create it with "
+        "file not found. Wringer does not pull images; create the file with "
         "`docker save -o FILE IMAGE`");
   }
   std::error_code error;
   if (const fs::path path = reference.substr(0, end);
       !fs::is_directory(path, error) && !fs::is_regular_file(path, error)) {
-    return absl::InvalidArgumentError("it is neither a file nor a directory");
+    return absl::InvalidArgumentError("not a file or directory");
   }
   return Load(reference.substr(0, end),
               reference.substr(std::min(end + 1, reference.size())), cache,
@@ -332,7 +334,7 @@ absl::StatusOr<Image> OpenUnpackedImage(const std::string& directory) {
   // The supervisor writes there from outside, where a link could lead anywhere.
   for (const Slice path : {"", "/proc", "/sys", "/dev", "/files"}) {
     if (!ReadLinkTarget(absl::StrCat(image.root(), path))) continue;
-    return Invalid("its directory ", path.empty() ? "/" : path,
+    return Invalid("the image's directory ", path.empty() ? "/" : path,
                    " is a symbolic link");
   }
   for (const char* path : {"/.wringer", "/.host"}) {
@@ -350,7 +352,7 @@ absl::StatusOr<ImageUser> FindImageUser(const Image& image, Slice user) {
   const std::vector<std::string> account =
       FindAccount(image, "/etc/passwd", name);
   if (!absl::SimpleAtoi(account.empty() ? name : account[2], &found.id)) {
-    return Invalid("its /etc/passwd has no user \"", name, "\"");
+    return Invalid("the image's /etc/passwd has no user \"", name, "\"");
   }
   if (account.size() > 5 && absl::SimpleAtoi(account[3], &found.group)) {
     found.home = account[5];
@@ -360,7 +362,8 @@ absl::StatusOr<ImageUser> FindImageUser(const Image& image, Slice user) {
       FindAccount(image, "/etc/group", names.second);
   if (!absl::SimpleAtoi(group.empty() ? names.second : group[2],
                         &found.group)) {
-    return Invalid("its /etc/group has no group \"", names.second, "\"");
+    return Invalid("the image's /etc/group has no group \"", names.second,
+                   "\"");
   }
   return found;
 }

@@ -54,7 +54,7 @@ absl::StatusOr<std::string> ResolvePath(Slice path, LinkReader read_link) {
 absl::StatusOr<std::string> ResolveInRoot(const std::string& root, Slice path) {
   // The host would take the text only up to that byte.
   if (path.find('\0') != Slice::npos) {
-    return absl::InvalidArgumentError("the path has a NUL byte");
+    return absl::InvalidArgumentError("the path contains a NUL byte");
   }
   return ResolvePath(path, [&](const std::string& inner) {
     return ReadLinkTarget(root + inner);

@@ -177,7 +177,8 @@ class Extractor {
   }
 
   absl::StatusOr<Place> PlaceOf(const char* path) const {
-    if (path == nullptr) return absl::InvalidArgumentError("it has no name");
+    if (path == nullptr)
+      return absl::InvalidArgumentError("the entry has no name");
     std::vector<Slice> parts = absl::StrSplit(path, '/', absl::SkipEmpty());
     std::erase(parts, Slice("."));
     if (absl::c_linear_search(parts, "..")) {
@@ -225,7 +226,8 @@ class Extractor {
       if (result == ARCHIVE_EOF) break;
       if (result != ARCHIVE_OK) return DecodingError(reader_);
       if (offset < 0 || offset > size || count > std::uint64_t(size - offset)) {
-        return absl::InvalidArgumentError("it has more bytes than its size");
+        return absl::InvalidArgumentError(
+            "the entry exceeds its declared size");
       }
       const Slice block(static_cast<const char*>(bytes), count);
       if (block.find_first_not_of('\0') == Slice::npos) continue;  // a hole
@@ -241,7 +243,7 @@ class Extractor {
   absl::Status ApplyWhiteout(const std::string& parent, Slice name) {
     if (name == ".wh..opq") return RemoveLowerFilesIn(parent);
     if (name.empty() || name == "." || name == "..") {
-      return absl::InvalidArgumentError("this whiteout names no file");
+      return absl::InvalidArgumentError("invalid whiteout entry");
     }
     return RemoveLowerFiles(absl::StrCat(parent, "/", name));
   }
@@ -315,8 +317,7 @@ absl::StatusOr<std::string> ExtractTar(const std::string& archive_path,
               ARCHIVE_OK
           ? ExtractEntries(reader.get(), directory, options)
           : absl::InvalidArgumentError(
-                "it is not a tar archive, plain or compressed with gzip or "
-                "zstd");
+                "not a tar archive (plain, gzip or zstd)");
   WR_RETURN_IF_ERROR(stream.status());
   WR_RETURN_IF_ERROR(extracted);
   return stream.Finish();

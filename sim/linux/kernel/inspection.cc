@@ -62,7 +62,7 @@ std::string Describe(const Thread& thread, const std::vector<Frame>& stack) {
 }
 
 std::string StateOf(const Thread& thread) {
-  if (thread.held_with != 0) return "held by a fault";
+  if (thread.held_with != 0) return "paused by a fault";
   const bool blocked = thread.state == Thread::State::kBlocked;
   if (!thread.in_call) return blocked ? "in a busy-wait loop" : "runnable";
   return absl::StrCat(blocked ? "blocked in " : "runnable, in ",

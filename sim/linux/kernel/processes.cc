@@ -98,7 +98,7 @@ void Kernel::ReapProcess(Process& process) {
     Thread& thread = *process.threads.back();
     if (thread.tracee.was_stuck()) {
       Report(process, absl::StrCat(CallName(thread.call.number),
-                                   ", which slept in the real kernel"));
+                                   ", which blocked in the host kernel"));
     }
     status = thread.tracee.Reap();
     Retire(thread);

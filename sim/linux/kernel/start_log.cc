@@ -51,7 +51,7 @@ constexpr Slice kRoutineRefusals[] = {"rseq", "clone3", "/dev/tty"};
 constexpr Slice kWritableFolders[] = {kDataFolder, "/tmp",     "/run",
                                       "/var/tmp",  "/var/run", "/dev/shm"};
 constexpr Slice kWritePrefix = "write to ";
-constexpr Slice kHiddenSuffix = ", which only the host has";
+constexpr Slice kHiddenSuffix = ", which exists only on the host";
 
 // With `starts_word`, "sigsegv" does not match "libsigsegv".
 bool HasMarker(Slice line, Slice marker, bool starts_word) {
@@ -197,10 +197,11 @@ std::string StartLog::RefusalList() const {
   }
   if (rows.size() > kListedRefusals) {
     absl::StrAppend(&text, "\n    and ", rows.size() - kListedRefusals,
-                    " earlier ones");
+                    " more");
   }
   if (!harmless.empty()) {
-    absl::StrAppend(&text, "\n  Refused, but unlikely to matter: ",
+    absl::StrAppend(&text,
+                    "\n  Unavailable in the simulator, but usually harmless: ",
                     absl::StrJoin(harmless, ", "));
   }
   return text;
@@ -271,7 +272,7 @@ std::string StartLog::AdviceFromRefusals() const {
   if (has_image_) return "";
   for (const auto& [key, entry] : refusals_) {
     if (entry.error != ENOSPC) continue;
-    return "the node's disk is full, and sparse files count with their whole "
+    return "the node's disk is full, and sparse files count at their full "
            "size. Unless a fault has filled it, raise `disk.capacity`";
   }
   for (const auto& [key, entry] : refusals_) {

@@ -131,7 +131,7 @@ void CallReader::EndOfAck(std::uint64_t n) {
 std::string CallReader::ProblemOfAcks() const {
   struct stat stat;
   if (overwritten_ || (::fstat(acks_, &stat) == 0 && stat.st_nlink == 0)) {
-    return "the file with the acknowledgements was overwritten or replaced. "
+    return "the acknowledgements file was overwritten or replaced. "
            "Append to "
            "it, for instance with >>";
   }

@@ -550,8 +550,8 @@ void FolderMirror::Compare(MirrorFile& file) {
   const std::size_t same =
       std::size_t(absl::c_mismatch(now, known).first - now.begin());
   mismatch_ = absl::StrCat(PathOf(file), " has ", now.size(),
-                           " bytes and the recorded calls give ", known.size(),
-                           "; they differ from byte ", same, " on");
+                           " bytes, but the recorded syscalls produce ",
+                           known.size(), "; first difference at byte ", same);
 }
 
 }  // namespace wringer::sim

@@ -105,7 +105,7 @@ std::string FolderOf(const std::string& path) {
 }
 
 std::string ShownPath(const std::string& path) {
-  if (path.empty()) return "a file without a name";
+  if (path.empty()) return "an unnamed file";
   return path == "/" ? "$WRINGER_DIR" : path.substr(1);
 }
 
@@ -123,7 +123,8 @@ std::string Describe(const FileOperation& op) {
     case Kind::kLink:
       if (op.moved_in)
         return absl::StrCat("move of a file from outside to ", path);
-      return absl::StrCat(op.first_name ? "creation of " : "new name ", path);
+      return absl::StrCat(
+          op.first_name ? "creation of " : "creation of the link ", path);
     case Kind::kRename:
       return absl::StrCat("rename of ", path, " to ", ShownPath(op.to));
     case Kind::kExchange:
@@ -136,7 +137,7 @@ std::string Describe(const FileOperation& op) {
     case Kind::kResize:
       return absl::StrCat("truncation of ", path, " to ", op.offset, " bytes");
     case Kind::kAttributes:
-      return absl::StrCat("new mode, owner or times of ", path);
+      return absl::StrCat("change to the mode, owner or times of ", path);
     case Kind::kClose:
       return absl::StrCat("close of ", path);
     case Kind::kSync:

@@ -106,16 +106,16 @@ std::string CompareFile(const DurableImage& state, const std::string& path,
                         const std::string& full, const struct stat& stat) {
   const FileAttributes known = AttributesOf(state, path, Type::kFile);
   if (TypeOfMode(stat.st_mode) != known.type) {
-    return absl::StrCat(path, " has another type");
+    return absl::StrCat(path, " has a different file type");
   }
   if (known.type == Type::kLink) {
     std::error_code error;
     return fs::read_symlink(full, error) == known.target
                ? ""
-               : absl::StrCat(path, " links to another place");
+               : absl::StrCat(path, " has a different link target");
   }
   if (known.mode != (stat.st_mode & 07777)) {
-    return absl::StrCat(path, " has another mode");
+    return absl::StrCat(path, " has a different mode");
   }
   if (known.type != Type::kFile) return "";
   const PageTable& bytes = state.contents()[state.files().at(path)];
@@ -130,10 +130,9 @@ std::string CompareFile(const DurableImage& state, const std::string& path,
     real.resize(std::size_t(file.gcount()));
     if (real == replayed) continue;
     const auto same = absl::c_mismatch(real, replayed).first - real.begin();
-    return absl::StrCat(path, " has ", stat.st_size,
-                        " bytes and the replay gives ", bytes.size(),
-                        "; they differ from byte ", at + std::uint64_t(same),
-                        " on");
+    return absl::StrCat(
+        path, " has ", stat.st_size, " bytes, but the replay produces ",
+        bytes.size(), "; first difference at byte ", at + std::uint64_t(same));
   }
   return "";
 }

@@ -190,8 +190,7 @@ class Tracer {
     reader_.ReadAcks();
     dates_.Apply();
     if (const std::string why = reader_.ProblemOfAcks(); !why.empty()) {
-      NoteUnfollowed(
-          absl::StrCat("the moments of the acknowledgements: ", why));
+      NoteUnfollowed(absl::StrCat("the timing of acknowledgements: ", why));
     }
     if (mirror_.mismatch().empty()) return absl::OkStatus();
     return absl::DataLossError(mirror_.mismatch());

@@ -11,12 +11,11 @@ void CheckLoadChanges(const Scenario& scenario,
     const LoadChange& change = changes[i];
     const std::string path = absl::StrCat("workload.changes.", i);
     if (change.times && !change.every) {
-      diagnostics->Error(path + ".times", "without `every`, nothing repeats",
+      diagnostics->Error(path + ".times", "`times` needs `every`",
                          "add every = \"10s\"");
     }
     if (change.every && !change.duration) {
-      diagnostics->Error(path + ".every",
-                         "a change that never ends cannot begin again",
+      diagnostics->Error(path + ".every", "`every` needs `for`",
                          "add for = \"2s\"");
     }
   }

@@ -68,7 +68,7 @@ bool CheckTarget(const Scenario& s, const Target& target, Slice path,
     if (IsClient(target.node) && id - kClientNodeBase > s.workload.clients) {
       diagnostics->Error(
           path, message,
-          absl::StrCat("there are clients ",
+          absl::StrCat("the workload has ",
                        Numbered(kClientNodeBase, s.workload.clients)));
       return false;
     }

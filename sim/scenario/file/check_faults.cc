@@ -28,7 +28,7 @@ void CheckTargets(const Scenario& s, const std::vector<Target>& targets,
     if (CheckTarget(s, targets[i], at, diagnostics) &&
         targets[i].kind == Target::Kind::kNode &&
         IsConfigNode(targets[i].node) && !TraitsOf(s).uses_config_service) {
-      diagnostics->Error(at, "this design runs no config service",
+      diagnostics->Error(at, "this design has no config service",
                          "only primary_backup with failover = \"fenced\" or "
                          "\"scripted\" has one");
     }
@@ -44,9 +44,8 @@ void CheckId(Slice id, const Ids& ids, Slice self, const std::string& path,
     for (const auto& [name, index] : ids) {
       known.push_back(name);
     }
-    diagnostics->Error(
-        path, absl::StrCat("no fault has the id \"", id, "\""),
-        WithSuggestion(id, known, "faults here: " + Listed(known)));
+    diagnostics->Error(path, absl::StrCat("unknown fault ID \"", id, "\""),
+                       WithSuggestion(id, known, "known: " + Listed(known)));
   } else if (id == self) {
     diagnostics->Error(path,
                        absl::StrCat("fault \"", id, "\" waits for itself"),
@@ -64,9 +63,9 @@ void CheckIdIsNoRepetition(const Scenario& s, const std::string& id,
   if (other == ids.end() || !s.faults.timeline[other->second].every) return;
   diagnostics->Error(
       path + ".id",
-      absl::StrCat("the id \"", id, "\" is needed for a repetition of \"",
+      absl::StrCat("fault ID \"", id, "\" is reserved for repetitions of \"",
                    other->first, "\""),
-      "give this fault another id");
+      "use a different ID");
 }
 
 bool NamesClients(const Target& target) {
@@ -105,17 +104,16 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
       break;
     case FaultTrigger::Kind::kRole:
       if (!HasRoles(s)) {
-        diagnostics->Error(
-            when + ".role",
-            absl::StrCat("the ", SystemOf(s).WordsFor(s).model,
-                         " model has no leader and no followers"),
-            "wait for an event or a time instead");
+        diagnostics->Error(when + ".role",
+                           absl::StrCat("the ", SystemOf(s).WordsFor(s).model,
+                                        " model has no leader or followers"),
+                           "wait for an event or a time instead");
       }
       break;
     case FaultTrigger::Kind::kLog:
       if (trigger.text.empty()) {
-        diagnostics->Error(when + ".log", "every line contains the empty text",
-                           "write a part of the message");
+        diagnostics->Error(when + ".log", "`log` must not be empty",
+                           "specify part of the log message");
       }
       break;
     case FaultTrigger::Kind::kMark:
@@ -143,9 +141,8 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
     if (NamesClients(*trigger.node) &&
         (trigger.kind == FaultTrigger::Kind::kEvent ||
          trigger.kind == FaultTrigger::Kind::kRole)) {
-      diagnostics->Error(when + ".node",
-                         "this milestone never happens on a client",
-                         "name a node of the cluster, or leave `node` out");
+      diagnostics->Error(when + ".node", "this trigger never fires on a client",
+                         "specify a cluster node, or omit `node`");
     }
   }
 }
@@ -175,7 +172,7 @@ void CheckVictims(const Scenario& s, const FaultSpec& fault,
   CheckTargets(s, p.except, path + ".except", diagnostics);
   if (p.bridge && CheckTarget(s, *p.bridge, path + ".bridge", diagnostics) &&
       !IsOneNode(*p.bridge)) {
-    diagnostics->Error(path + ".bridge", "a bridge is one node",
+    diagnostics->Error(path + ".bridge", "`bridge` must be a single node",
                        "name a node, \"leader\" or \"any\"");
   }
   CheckTargets(s, fault.link.between, path + ".between", diagnostics);
@@ -190,21 +187,19 @@ void CheckVictims(const Scenario& s, const FaultSpec& fault,
     const std::string at = ItemPath(path + ".node", i, *diagnostics);
     if (NamesClients(target) && fault.kind != FaultKind::kPause) {
       diagnostics->Error(
-          at,
-          absl::StrCat("a ", NameOf(fault.kind), " fault cannot hit clients"),
-          "partition, link and pause faults can: they take \"c1\" and "
+          at, absl::StrCat(NameOf(fault.kind), " faults cannot target clients"),
+          "only partition, link and pause faults accept \"c1\" and "
           "\"clients\"");
     } else if (target == Target::Of(Role::kSame) &&
                fault.trigger.kind == FaultTrigger::Kind::kAt) {
-      diagnostics->Error(
-          at, "\"same\" is the node of the trigger, and a time has none",
-          "write `when` in place of `at`, or name a node");
+      diagnostics->Error(at, "target \"same\" requires a `when` trigger",
+                         "use `when` instead of `at`, or name a node");
     } else if (NeedsLeader(target) && !HasRoles(s)) {
       diagnostics->Warning(
           at,
           absl::StrCat("the ", SystemOf(s).WordsFor(s).model,
                        " model has no \"", NameOf(target.role),
-                       "\": this fault hits no node"),
+                       "\": this fault affects no node"),
           "name a node, \"any\" or \"minority\" to have an effect with every "
           "model");
     }
@@ -214,9 +209,8 @@ void CheckVictims(const Scenario& s, const FaultSpec& fault,
 void CheckBackup(const FaultSpec& fault, const std::string& path,
                  DiagnosticsByPath* diagnostics) {
   if (fault.kind != FaultKind::kOldDisk || fault.duration) return;
-  diagnostics->Error(path + ".do",
-                     "this old-disk does not say how old the copy is",
-                     "add the age: for = \"500ms\"");
+  diagnostics->Error(path + ".do", "this old-disk fault needs `for`",
+                     "add the age of the backup: for = \"500ms\"");
 }
 
 void CheckForeignDisk(const Scenario& s, const FaultSpec& fault,
@@ -225,9 +219,8 @@ void CheckForeignDisk(const Scenario& s, const FaultSpec& fault,
   CheckTarget(s, Target::Node(fault.disk_of), path + ".from", diagnostics);
   if (!IsReplica(fault.disk_of) ||
       fault.nodes == std::vector{Target::Node(fault.disk_of)}) {
-    diagnostics->Error(path + ".from",
-                       "this is not the disk of another replica",
-                       "name a replica that the fault does not hit");
+    diagnostics->Error(path + ".from", "`from` must be another replica",
+                       "name a replica that the fault does not target");
   }
 }
 
@@ -235,9 +228,9 @@ void CheckHungCalls(const IoCalls& on, const std::string& path,
                     DiagnosticsByPath* diagnostics) {
   if (!on.journal && !on.write_back) return;
   diagnostics->Error(path + ".on",
-                     on.journal ? "a commit of the file system cannot hang"
-                                : "a write-back cannot hang",
-                     "use an io-error, or name \"sync\" here");
+                     on.journal ? "io-hang does not support \"journal\""
+                                : "io-hang does not support \"write-back\"",
+                     "use io-error, or \"sync\"");
 }
 
 void CheckCalls(const FaultSpec& fault, const std::string& path,
@@ -246,9 +239,10 @@ void CheckCalls(const FaultSpec& fault, const std::string& path,
     CheckHungCalls(fault.on, path, diagnostics);
   } else if (fault.on.journal &&
              (fault.files != FileClass::kAny || !fault.path.empty())) {
-    diagnostics->Error(path + ".files",
-                       "a file system has one journal for all its files",
-                       "leave `files` out, or \"journal\"");
+    diagnostics->Error(
+        path + ".files",
+        "\"journal\" errors cannot be restricted to specific files",
+        "remove `files` and `path`, or remove \"journal\"");
   }
 }
 
@@ -264,8 +258,8 @@ void CheckSides(const FaultSpec& fault, const std::string& path,
           diagnostics->Error(
               absl::StrCat(path, ".sides.", i, ".", j),
               absl::StrCat("\"", TargetName(sides[i][j]), "\" is on two sides"),
-              "a node is on one side; use bridge = \"n3\" for one that reaches "
-              "both");
+              "list each node on one side only; use bridge = \"n3\" for a node "
+              "that reaches both");
         }
       }
     }
@@ -283,37 +277,37 @@ void CheckRandom(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (random.config > 0 &&
       s.cluster.config_service != ConfigServiceKind::kRaft) {
     diagnostics->Error("faults.random.config",
-                       "there are no members of a config service to hit",
+                       "`config` requires a Raft config service",
                        "set cluster.config_service = \"raft\"");
   } else if (random.config > 0 && !TraitsOf(s).uses_config_service) {
     // This is no error, because a comparison gives all designs the same faults.
-    diagnostics->Warning(
-        "faults.random.config",
-        "this design runs no config service, so these faults hit the replicas",
-        "only primary_backup with failover = \"fenced\" or \"scripted\" runs "
-        "one");
+    diagnostics->Warning("faults.random.config",
+                         "this design has no config service, so these faults "
+                         "target the replicas",
+                         "only primary_backup with failover = \"fenced\" or "
+                         "\"scripted\" has one");
   }
   const Nanos until = random.until.value_or(s.run.length);
   if (until > s.run.length) {
     diagnostics->Error(
         "faults.random.until",
-        absl::StrCat("random faults until ", DurationText(until),
+        absl::StrCat("random faults continue until ", DurationText(until),
                      ", but the run ends at ", DurationText(s.run.length)),
-        "leave `until` out to mean run.length");
+        "omit `until` to use run.length");
   }
   if (random.from >= until) {
     diagnostics->Error(
         "faults.random.from",
         absl::StrCat("random faults begin at ", DurationText(random.from),
                      " and end at ", DurationText(until)),
-        "`from` comes before `until`");
+        "`from` must be before `until`");
   }
   CheckHungCalls(random.io_hang.on, "faults.random.io-hang", diagnostics);
   const auto kinds = RandomKindsOf(&random);
   const bool any = absl::c_any_of(
       kinds, [](const auto& kind) { return kind.second->weight > 0; });
   if (!any) {
-    diagnostics->Error("faults.random", "no kind of fault has a weight",
+    diagnostics->Error("faults.random", "no fault type has a weight",
                        "name at least one: crash = { weight = 1 }");
   }
 }
@@ -323,27 +317,24 @@ void CheckStrikes(const Scenario& s, const FaultSpec& fault,
                   const std::string& path, DiagnosticsByPath* diagnostics) {
   if (!fault.every) {
     if (!fault.times) return;
-    diagnostics->Error(
-        path + ".times", "`times` needs `every`",
-        "say how much later the fault strikes again: every = \"10s\"");
+    diagnostics->Error(path + ".times", "`times` needs `every`",
+                       "add the repeat interval: every = \"10s\"");
     return;
   }
   if (fault.trigger.kind != FaultTrigger::Kind::kAt) {
-    diagnostics->Error(path + ".every",
-                       "only a fault with a fixed time can strike again",
-                       "write `at` in place of `when`");
+    diagnostics->Error(path + ".every", "`every` requires a fixed start time",
+                       "use `at` instead of `when`");
   }
   const Nanos rest = s.run.length - 1 - fault.trigger.at;
   if (!fault.times && *fault.every > 0 && rest / *fault.every >= kMaxRepeats) {
-    diagnostics->Error(path + ".every",
-                       absl::StrCat("the fault would strike more than ",
-                                    kMaxRepeats, " times"),
-                       "raise `every`, or set `times`");
+    diagnostics->Error(
+        path + ".every",
+        absl::StrCat("the fault would fire more than ", kMaxRepeats, " times"),
+        "raise `every`, or set `times`");
   }
   const bool lasts = !InfoOf(fault.kind).instant;
   if (lasts && (!fault.duration || fault.duration->high >= *fault.every)) {
-    diagnostics->Error(path + ".every",
-                       "the fault strikes again before it has ended",
+    diagnostics->Error(path + ".every", "the fault repeats before it has ended",
                        "give it a `for` that is shorter than `every`");
   }
 }
@@ -360,11 +351,11 @@ void CheckFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
     if (!is_new) {
       diagnostics->Error(
           path + ".id",
-          absl::StrCat("two faults have the id \"", timeline[i].id, "\""),
-          absl::StrCat("the first is in line ",
+          absl::StrCat("duplicate fault ID \"", timeline[i].id, "\""),
+          absl::StrCat("first used on line ",
                        diagnostics->LineOf(absl::StrCat("faults.timeline.",
                                                         first->second, ".id")),
-                       "; ids are unique"));
+                       "; IDs must be unique"));
     }
   }
   for (std::size_t i = 0; i < timeline.size(); ++i) {

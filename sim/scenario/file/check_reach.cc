@@ -39,7 +39,7 @@ void CheckCircles(const std::vector<FaultSpec>& timeline,
           absl::StrCat("faults.timeline.", at, ".when"),
           absl::StrCat("fault \"", timeline[at].id, "\" waits for \"",
                        timeline[at].trigger.fault,
-                       "\", which waits for it in turn: neither ever fires"),
+                       "\" in a cycle, so neither ever fires"),
           "give one of them a time: at = \"1s\"");
       break;
     }
@@ -54,8 +54,8 @@ void CheckCount(const FaultSpec& fault, const std::string& path,
       absl::StrCat("fault \"", fault.id, "\" waits until \"",
                    fault.trigger.fault, "\" has happened ", fault.trigger.count,
                    " times, but a fault fires once"),
-      "leave the count out; it then follows each strike of a fault that "
-      "repeats");
+      "remove `count`; the trigger then fires after each repetition of that "
+      "fault");
 }
 
 bool NamesOutsider(const std::vector<Target>& targets) {
@@ -88,32 +88,33 @@ void CheckChange(const Scenario& s, const FaultSpec& fault,
   const bool links =
       fault.kind == FaultKind::kPartition || fault.kind == FaultKind::kLink;
   if (fault.kind == FaultKind::kClockStep && fault.by == 0) {
-    diagnostics->Error(path + ".by", "this clock-step changes nothing",
-                       "give it a time before or after 0s: by = \"-400ms\"");
+    diagnostics->Error(path + ".by", "this clock-step has no effect",
+                       "use a nonzero offset: by = \"-400ms\"");
   } else if (fault.kind == FaultKind::kClockDrift && fault.rate == 0) {
-    diagnostics->Error(path + ".rate", "this clock-drift changes nothing",
-                       "give it a rate other than 0ppm: rate = \"500ppm\"");
+    diagnostics->Error(path + ".rate", "this clock-drift has no effect",
+                       "use a nonzero rate: rate = \"500ppm\"");
   } else if ((fault.kind == FaultKind::kIoError ||
               fault.kind == FaultKind::kIoHang) &&
              fault.on == IoCalls()) {
     diagnostics->Error(
         path + ".on",
-        absl::StrCat("this ", NameOf(fault.kind), " hits no call"),
+        absl::StrCat("this ", NameOf(fault.kind), " affects no I/O operation"),
         "name at least one: on = [\"write\"]");
   } else if (fault.kind == FaultKind::kDiskFull &&
              fault.spare >= s.disk.capacity) {
     diagnostics->Error(
         path + ".spare",
         absl::StrCat(
-            "the whole disk has ",
+            "the disk capacity is only ",
             FormatQuantity(std::int64_t(s.disk.capacity), Dimension::kSize),
-            " only: this disk-full changes nothing"),
+            ", so this disk-full has no effect"),
         "lower `spare`");
   } else if (links && s.cluster.nodes == 1 && !HitsOutsideLink(s, fault)) {
     diagnostics->Error(
         path + ".do",
-        absl::StrCat("a cluster with one node has no link between nodes: this ",
-                     NameOf(fault.kind), " changes nothing"),
+        absl::StrCat(
+            "a single-node cluster has no links between nodes, so this ",
+            NameOf(fault.kind), " has no effect"),
         "raise cluster.nodes, or name \"clients\" at one end");
   }
 }
@@ -184,15 +185,15 @@ void CheckRandomReach(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (random.clock_step.weight > 0 &&
       random.clock_step.by == NanosRange{0, 0}) {
     diagnostics->Error("faults.random.clock-step.by",
-                       "a clock-step by 0s changes nothing",
-                       "give a range of times: by = \"-500ms..500ms\"");
+                       "a clock-step of 0s has no effect",
+                       "specify a range: by = \"-500ms..500ms\"");
   }
   for (const auto& [key, weight, on] :
        {std::tuple("io-error", random.io_error.weight, random.io_error.on),
         std::tuple("io-hang", random.io_hang.weight, random.io_hang.on)}) {
     if (weight == 0 || on != IoCalls()) continue;
     diagnostics->Error(absl::StrCat("faults.random.", key, ".on"),
-                       absl::StrCat("this ", key, " hits no call"),
+                       absl::StrCat("this ", key, " affects no I/O operation"),
                        "name at least one: on = [\"write\"]");
   }
   if (random.partition.weight > 0 &&
@@ -204,26 +205,27 @@ void CheckRandomReach(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (random.clock_drift.weight > 0 &&
       random.clock_drift.rate == PpmRange{0, 0}) {
     diagnostics->Error("faults.random.clock-drift.rate",
-                       "a clock-drift of 0ppm changes nothing",
-                       "give a range of rates: rate = \"-500ppm..500ppm\"");
+                       "a clock-drift of 0ppm has no effect",
+                       "specify a range: rate = \"-500ppm..500ppm\"");
   }
   const Nanos until = random.until.value_or(s.run.length);
   const Nanos first = random.from + std::max<Nanos>(random.gap.low, 1);
   if (random.from < until && first >= until) {
-    diagnostics->Error("faults.random.gap",
-                       absl::StrCat("the first random fault would come at ",
-                                    DurationText(first), ", and they end at ",
-                                    DurationText(until)),
-                       "shorten the gap, or raise run.length");
+    diagnostics->Error(
+        "faults.random.gap",
+        absl::StrCat("the first random fault would start at ",
+                     DurationText(first), ", but random faults end at ",
+                     DurationText(until)),
+        "shorten the gap, or raise run.length");
   }
   if (!AllowsAny(s, random)) {
     diagnostics->Error(
         "faults.random.at_most",
-        "the limits forbid every kind of fault that has a weight",
+        "the limits forbid every fault type that has a weight",
         absl::StrCat("with ", s.cluster.nodes,
                      s.cluster.nodes == 1 ? " node" : " nodes",
                      ", a minority is ", (s.cluster.nodes - 1) / 2,
-                     "; raise at_most, or give weight to faults that take no "
+                     "; raise at_most, or add fault types that do not take a "
                      "node down"));
   }
 }

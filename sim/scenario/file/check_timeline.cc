@@ -9,6 +9,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 #include "engine/settings/units.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/checks.h"
@@ -135,16 +136,16 @@ void WarnOfOutage(const Scenario& s, std::size_t i, NodeId node,
   // a file that lists the random faults of a run must be valid.
   diagnostics->Warning(
       absl::StrCat("faults.timeline.", i, ".node"),
-      absl::StrCat("fault \"", timeline[i].id, "\" hits ", NodeName(node),
-                   ", which is ",
+      absl::StrCat("fault \"", timeline[i].id, "\" targets ", NodeName(node),
+                   ", which has been ",
                    outage.kind == FaultKind::kWipe ? "wiped" : "down",
                    " since ", DurationText(outage.begin), " (\"", cause, "\")"),
       outage.end == kNever
           ? absl::StrCat("\"", cause,
-                         "\" has no `for`, so the node stays down until "
-                         "settling; give it one")
+                         "\" has no `for`, so the node stays down until the "
+                         "settle phase; add one")
           : absl::StrCat("that fault ends at ", DurationText(outage.end),
-                         "; move this fault there"));
+                         "; move this fault after it"));
 }
 
 void CheckHits(const Scenario& s, const std::vector<Outage>& outages,
@@ -180,10 +181,10 @@ void CheckDown(const Scenario& s, const FaultLimits& limits,
     if (down.size() > most) {
       diagnostics->Error(
           absl::StrCat("faults.timeline.", at.fault, ".at"),
-          absl::StrCat("the timeline takes ", down.size(), " nodes down at ",
-                       DurationText(at.begin),
+          absl::StrCat("the timeline takes ", Counted(down.size(), "node"),
+                       " down at ", DurationText(at.begin),
                        ", but faults.random.at_most.down allows ", most),
-          "the limits hold for the timeline too: raise at_most.down, or move "
+          "the limits also apply to the timeline: raise at_most.down, or move "
           "this fault");
       return;
     }
@@ -198,10 +199,10 @@ void CheckWiped(const FaultLimits& limits, const std::vector<Outage>& outages,
     if (outage.kind == FaultKind::kWipe && wiped > limits.wiped) {
       diagnostics->Error(
           absl::StrCat("faults.timeline.", outage.fault, ".at"),
-          absl::StrCat("the timeline wipes ", wiped,
-                       " nodes, but faults.random.at_most.wiped allows ",
+          absl::StrCat("the timeline wipes ", Counted(wiped, "node"),
+                       ", but faults.random.at_most.wiped allows ",
                        limits.wiped),
-          "the limits hold for the timeline too: raise at_most.wiped");
+          "the limits also apply to the timeline: raise at_most.wiped");
       return;
     }
   }
@@ -227,11 +228,11 @@ void CheckPartitions(const Scenario& s, const FaultLimits& limits,
     if (open > limits.partitions) {
       diagnostics->Error(
           absl::StrCat("faults.timeline.", i, ".at"),
-          absl::StrCat("the timeline has ", open, " partitions open at ",
-                       DurationText(at),
+          absl::StrCat("the timeline has ", Counted(open, "partition"),
+                       " active at ", DurationText(at),
                        ", but faults.random.at_most.partitions allows ",
                        limits.partitions),
-          "the limits hold for the timeline too: raise at_most.partitions");
+          "the limits also apply to the timeline: raise at_most.partitions");
       return;
     }
   }
@@ -256,7 +257,7 @@ void CheckServed(const Scenario& s, const std::vector<Outage>& outages,
         absl::StrCat("faults.timeline.", outage->fault, ".node"),
         absl::StrCat(why.message, ": ", reads ? "reads" : "writes",
                      " fail while \"", s.faults.timeline[outage->fault].id,
-                     "\" keeps ", NodeName(outage->node), " away"),
+                     "\" keeps ", NodeName(outage->node), " down"),
         why.help);
   }
 }

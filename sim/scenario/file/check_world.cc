@@ -18,7 +18,7 @@ void CheckSector(Slice path, std::uint64_t bytes,
   diagnostics->Error(
       path,
       absl::StrCat(
-          "a page of 4KiB is not made of blocks of ",
+          "the 4KiB page size is not a multiple of ",
           FormatQuantity(static_cast<std::int64_t>(bytes), Dimension::kSize)),
       "use \"512B\", \"1KiB\", \"2KiB\" or \"4KiB\"");
 }
@@ -31,8 +31,8 @@ void CheckLatency(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Warning(
         "network.latency",
         absl::StrCat("a response takes ", DurationText(answer),
-                     " or more, but ", who, " wait ", DurationText(patience),
-                     " only: ", key),
+                     " or more, but ", who, " time out after ",
+                     DurationText(patience), " (", key, ")"),
         absl::StrCat("raise ", key, " above ", DurationText(answer),
                      ", or lower the latency"));
   };
@@ -46,10 +46,8 @@ void CheckReorder(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (s.network.order != MessageOrder::kFifo) return;
   const auto check = [&](Ppm reorder, const std::string& path) {
     if (reorder == 0 || !diagnostics->IsWritten(path)) return;
-    diagnostics->Warning(
-        path,
-        "order = \"fifo\" keeps messages in order; `reorder` does nothing",
-        "set network.order = \"any\"");
+    diagnostics->Warning(path, "`reorder` has no effect with order = \"fifo\"",
+                         "set network.order = \"any\"");
   };
   check(s.network.quality.reorder, "network.reorder");
   for (std::size_t i = 0; i < s.network.links.size(); ++i) {
@@ -75,8 +73,8 @@ void CheckZones(const Scenario& s, DiagnosticsByPath* diagnostics) {
       if (!is_new) {
         diagnostics->Error(
             at,
-            absl::StrCat(NodeName(zone.nodes[i]), " is in zone ", other->second,
-                         " already"),
+            absl::StrCat(NodeName(zone.nodes[i]), " is already in zone ",
+                         other->second),
             "a node can be in one zone only; remove it from the other");
       }
     }
@@ -101,10 +99,10 @@ void CheckWorld(const Scenario& s, DiagnosticsByPath* diagnostics) {
             target.role != Role::kClients && target.role != Role::kConfig) {
           diagnostics->Error(
               at,
-              absl::StrCat("a link cannot be of role \"", NameOf(target.role),
-                           "\": the node with a role changes, a link does not"),
-              "name nodes, zones, \"all\", \"clients\" or \"config\"; faults "
-              "take roles");
+              absl::StrCat("network.links does not support role \"",
+                           NameOf(target.role), "\""),
+              "use nodes, zones, \"all\", \"clients\" or \"config\"; only "
+              "faults accept other roles");
         }
       }
     }

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -43,8 +44,8 @@ std::string KindsText(std::uint32_t kinds) {
       names.emplace_back(NameOf(static_cast<FaultKind>(i)));
     }
   }
-  return names.size() == kFaultKindCount      ? "every kind"
-         : names.size() > kFaultKindCount / 2 ? "most kinds"
+  return names.size() == kFaultKindCount      ? "all types"
+         : names.size() > kFaultKindCount / 2 ? "most types"
                                               : absl::StrJoin(names, ", ");
 }
 
@@ -53,7 +54,7 @@ std::string About(const Field& field, bool kinds) {
   const std::string choices =
       field.type == Slice("choice") ? Choices(field) : "";
   if (!choices.empty()) {
-    absl::StrAppend(&about, ": ", choices);
+    absl::StrAppend(&about, "; one of: ", choices);
   }
   if (kinds) {
     absl::StrAppend(&about, " (", KindsText(field.kinds), ")");
@@ -65,12 +66,17 @@ void Describe(const Table& table, const std::string& path, bool row,
               std::string* out) {
   const bool kinds = table.kinds_of != nullptr;
   if (!path.empty()) {
-    absl::StrAppend(out, "\n### ", row ? "Rows of " : "", "`[", path, "]`\n\n",
-                    table.about, "\n");
+    absl::StrAppend(out, "\n### `", row ? "[[" : "[", path, row ? "]]" : "]",
+                    "`\n\n", table.about, "\n");
   }
-  absl::StrAppend(out,
-                  "\n| key | type | default | meaning | example |\n"
-                  "|---|---|---|---|---|\n");
+  const auto is_value = [](const Field& field) {
+    return field.form == Field::Form::kValue;
+  };
+  if (absl::c_any_of(table.fields, is_value)) {
+    absl::StrAppend(out,
+                    "\n| key | type | default | meaning | example |\n"
+                    "|---|---|---|---|---|\n");
+  }
   const void* defaults = table.defaults();
   for (const Field& field : table.fields) {
     if (field.form != Field::Form::kValue) {

@@ -113,10 +113,10 @@ const System* SystemNamedIn(const DocValue& document, DiagnosticLog* log) {
   const std::string& name = entry->value.text;
   const System* const system = FindSystem(name);
   if (system != nullptr) return system;
-  log->Error(entry->value.span,
-             absl::StrCat("this program has no system \"", name, "\""),
-             absl::StrCat("use the program that tests it; this one has ",
-                          Listed(SystemNames())));
+  log->Error(
+      entry->value.span, absl::StrCat("unknown system \"", name, "\""),
+      absl::StrCat("use the executable that contains it; this one supports ",
+                   Listed(SystemNames())));
   return nullptr;
 }
 
@@ -191,8 +191,7 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
   Scenario scenario;
   Bind(system->table(), document, &scenario, &log);
   if (scenario.system && *scenario.system != system->name()) {
-    log.Error(Locate(document, "system").span,
-              "a setting cannot change the system",
+    log.Error(Locate(document, "system").span, "--set cannot change the system",
               "write `system` in the file");
     scenario.system = std::string(system->name());
   }

@@ -21,7 +21,7 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
         absl::StrCat(path, " is a directory, not a scenario"));
   }
   if (!std::filesystem::is_regular_file(path, error)) {
-    return absl::NotFoundError(absl::StrCat("there is no file ", path));
+    return absl::NotFoundError(absl::StrCat("file not found: ", path));
   }
   if (std::filesystem::file_size(path, error) > kLongestFile) {
     return absl::InvalidArgumentError(
@@ -32,9 +32,8 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
 
 Slice RemedyFor(const std::string& missing) {
   if (!absl::EndsWith(missing, "capsule.toml")) return kWhereScenariosAre;
-  return "a capsule is in the results of the machine that found the failure; "
-         "if you have only its HTML report, download the scenario from it, and "
-         "run "
+  return "capsules are stored on the machine that found the failure; if you "
+         "only have the HTML report, download the scenario from it and run "
          "that";
 }
 
@@ -66,10 +65,11 @@ ParseResult LoadScenario(const std::string& path, const ParseOptions& options) {
   d.file = path;
   d.line = 0;
   d.message = std::string(text.status().message());
-  d.help = absl::IsFailedPrecondition(text.status())
-               ? absl::StrCat("`wringer scenario list ", path,
-                              "` shows its files; `wringer sweep` runs all")
-               : std::string(RemedyFor(path));
+  d.help =
+      absl::IsFailedPrecondition(text.status())
+          ? absl::StrCat("`wringer scenario list ", path,
+                         "` lists its scenarios; `wringer sweep` runs them all")
+          : std::string(RemedyFor(path));
   result.diagnostics.push_back(std::move(d));
   return result;
 }
@@ -91,7 +91,7 @@ absl::StatusOr<std::vector<ScenarioEntry>> ListScenarios(
     }
   } else {
     return absl::NotFoundError(
-        absl::StrCat("there is no file or directory ", path));
+        absl::StrCat("no such file or directory: ", path));
   }
   if (error) {
     return absl::PermissionDeniedError(

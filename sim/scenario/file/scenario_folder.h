@@ -14,8 +14,8 @@ namespace wringer::sim {
 
 // The remedy for a scenario that does not exist.
 inline constexpr Slice kWhereScenariosAre =
-    "`wringer init` writes a first scenario, and `wringer init gallery` those "
-    "that the documents name";
+    "`wringer init` writes a first scenario, and `wringer init gallery` a "
+    "directory of examples";
 
 // Reads a scenario from a file. An unreadable file is reported as a diagnostic.
 ParseResult LoadScenario(const std::string& path,

@@ -124,9 +124,9 @@ bool ReadValue(Slice text, bool textual, Span span, DocValue* value,
   DocValue parsed;
   const auto error = ParseToml(absl::StrCat("x = ", text), 0, &parsed);
   if (error || parsed.entries.size() != 1) {
-    log->Error(span, absl::StrCat("\"", text, "\" is not a TOML value"),
-               "write integers and booleans plainly, lists in [brackets] "
-               "with quoted words");
+    log->Error(span, absl::StrCat("invalid TOML value \"", text, "\""),
+               "write integers and booleans without quotes, and lists as "
+               "[\"a\", \"b\"]");
     return false;
   }
   *value = std::move(parsed.entries[0].value);
@@ -181,9 +181,8 @@ void ApplySetting(const Table& top, Slice setting, std::uint32_t source,
   DocValue* place = element ? ReachElement(path, value_span, document)
                             : Reach(path, value_span, document);
   if (place == nullptr) {
-    log->Error(
-        key_span, absl::StrCat("`", key, "` names no element"),
-        "select it by its id or name, or by its position, counted from 0");
+    log->Error(key_span, absl::StrCat("`", key, "` does not match any entry"),
+               "select an entry by ID, name or zero-based index");
     return;
   }
   *place = std::move(value);

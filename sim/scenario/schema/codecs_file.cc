@@ -36,7 +36,7 @@ void ReadNames(const DocValue& value, const Field& field, Slice what,
     if (absl::c_linear_search(read, *found)) {
       log->Error(word->span,
                  absl::StrCat("\"", word->text, "\" is listed twice"),
-                 "keep one of them");
+                 "remove the duplicate");
       continue;
     }
     read.push_back(*found);
@@ -85,10 +85,9 @@ void FormatCodec::Read(const DocValue& value, const Field& field,
               absl::StrCat("write `format = ", kScenarioFormat, "`"), log);
   } else if (value.integer != kScenarioFormat) {
     log->Error(value.span,
-               absl::StrCat("this build does not read format ", value.integer),
-               absl::StrCat("it reads format ", kScenarioFormat,
-                            "; the changes of each format are in "
-                            "CHANGELOG.md"));
+               absl::StrCat("unsupported scenario format ", value.integer),
+               absl::StrCat("this build supports format ", kScenarioFormat,
+                            "; see CHANGELOG.md for format changes"));
   } else {
     *out = kScenarioFormat;
   }
@@ -123,7 +122,7 @@ void SeedCodec::Read(const DocValue& value, const Field& field,
   if (hex ? absl::SimpleHexAtoi(text, &seed) : absl::SimpleAtoi(text, &seed)) {
     *out = seed;
   } else {
-    log->Error(value.span, absl::StrCat("\"", text, "\" is not a seed"),
+    log->Error(value.span, absl::StrCat("invalid seed \"", text, "\""),
                absl::StrCat("write ", kHelp, " of at most 16 digits"));
   }
 }
@@ -145,7 +144,7 @@ void TextListCodec::Read(const DocValue& value, const Field& field,
   std::vector<std::string> read;
   for (const DocValue* word : *strings) {
     if (!IsIdentifier(word->text)) {
-      log->Error(word->span, absl::StrCat("\"", word->text, "\" is not a word"),
+      log->Error(word->span, absl::StrCat("invalid name \"", word->text, "\""),
                  "use letters, digits, '-', '_' and '.', without spaces");
       return;
     }

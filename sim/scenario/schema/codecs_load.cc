@@ -14,7 +14,8 @@ std::string JsonText(Slice pattern) {
 
 void Malformed(const DocValue& value, Slice what, Slice help,
                DiagnosticLog* log) {
-  log->Error(value.span, absl::StrCat("\"", value.text, "\" is not ", what),
+  log->Error(value.span,
+             absl::StrCat("invalid ", what, " \"", value.text, "\""),
              std::string(help));
 }
 
@@ -59,7 +60,7 @@ InputError ParseDelay(Slice text, Delay* delay) {
   // A longer delay could overflow the simulated time.
   constexpr Nanos kLongest = Nanos{30 * 86'400} * kSecond;
   const auto too_long = [text] {
-    return InputError{absl::StrCat("this delay is too long: \"", text, "\""),
+    return InputError{absl::StrCat("delay \"", text, "\" is too long"),
                       "each part of a delay is at most \"720h\""};
   };
   Slice rest = text;
@@ -79,7 +80,7 @@ InputError ParseDelay(Slice text, Delay* delay) {
       return {};
     }
     if (!absl::ConsumeSuffix(&rest, "+")) {
-      return {absl::StrCat("\"", text, "\" is not a delay"),
+      return {absl::StrCat("invalid delay \"", text, "\""),
               "write \"1ms..3ms + exp 500us\", \"1ms..3ms\" or \"2ms\""};
     }
     rest = absl::StripTrailingAsciiWhitespace(rest);
@@ -90,9 +91,8 @@ InputError ParseDelay(Slice text, Delay* delay) {
     return bad;
   }
   if (range.low < 0) {
-    return {absl::StrCat("a message cannot arrive before it was sent: \"", text,
-                         "\""),
-            "delays are \"0s\" or more"};
+    return {absl::StrCat("delay \"", text, "\" is negative"),
+            "use \"0s\" or more"};
   }
   if (range.high > kLongest) return too_long();
   delay->low = range.low;
@@ -113,7 +113,7 @@ void DelayCodec::Read(const DocValue& value, const Field& field, Delay* out,
                       DiagnosticLog* log) {
   if (!value.is_string()) {
     WrongType(value, field, "a delay",
-              "delays are quoted and carry a unit: \"1ms..3ms\"; units: ns, "
+              "write a delay in quotes, with a unit: \"1ms..3ms\"; units: ns, "
               "us, ms, s, min, h",
               log);
     return;
@@ -152,7 +152,7 @@ void KeyPickCodec::Read(const DocValue& value, const Field& field, KeyPick* out,
       "write \"uniform\", \"ascending\" or \"zipf 0.9\" (exponent below 10, "
       "6 decimals)";
   if (!value.is_string()) {
-    WrongType(value, field, "a way to pick keys", std::string(kHelp), log);
+    WrongType(value, field, "a key distribution", std::string(kHelp), log);
     return;
   }
   Slice text = value.text;
@@ -166,7 +166,7 @@ void KeyPickCodec::Read(const DocValue& value, const Field& field, KeyPick* out,
   if (!absl::ConsumePrefix(&text, "zipf ") ||
       !ParseMillionths(text, &pick.theta_millionths) ||
       pick.theta_millionths == 0 || pick.theta_millionths >= 10'000'000) {
-    Malformed(value, "a way to pick keys", kHelp, log);
+    Malformed(value, "key distribution", kHelp, log);
     return;
   }
   *out = pick;
@@ -218,7 +218,7 @@ void PaceCodec::Read(const DocValue& value, const Field& field, PaceSpec* out,
       !absl::ConsumeSuffix(&text, "/s") ||
       !absl::SimpleAtoi(text, &pace.per_second) || pace.per_second == 0 ||
       pace.per_second > 10'000'000) {
-    Malformed(value, "a pace", kHelp, log);
+    Malformed(value, "pace", kHelp, log);
     return;
   }
   *out = pace;
@@ -237,7 +237,8 @@ std::string PaceCodec::Json(const Field&) {
 
 void ReadLevelCodec::Read(const DocValue& value, const Field& field,
                           ReadLevelSpec* out, DiagnosticLog* log) {
-  constexpr Slice kBounded = "; bounded takes its bound: \"bounded(100ms)\"";
+  constexpr Slice kBounded =
+      "; bounded requires a duration: \"bounded(100ms)\"";
   if (!value.is_string()) {
     WrongType(value, field, "a read level",
               absl::StrCat("known: ", Listed({kReadLevels, kReadLevels + 7}),
@@ -251,15 +252,16 @@ void ReadLevelCodec::Read(const DocValue& value, const Field& field,
     InputError bad =
         ParseQuantity(*bound, Dimension::kDuration, &level.staleness);
     if (!bad.ok() || level.staleness <= 0) {
-      Malformed(value, "a read level",
-                "the bound is a duration above zero: \"bounded(100ms)\"", log);
+      Malformed(value, "read level",
+                "the bound must be a positive duration: \"bounded(100ms)\"",
+                log);
       return;
     }
     *out = level;
     return;
   }
   if (value.text == "bounded") {
-    log->Error(value.span, "read level \"bounded\" needs its bound",
+    log->Error(value.span, "read level \"bounded\" requires a duration",
                "write \"bounded(100ms)\"");
     return;
   }
@@ -284,7 +286,7 @@ std::string ReadLevelCodec::Json(const Field&) {
 
 void WriteLevelCodec::Read(const DocValue& value, const Field& field,
                            WriteLevelSpec* out, DiagnosticLog* log) {
-  constexpr Slice kCopies = "; k takes its number: \"k(2)\"";
+  constexpr Slice kCopies = "; k requires a number of copies: \"k(2)\"";
   if (!value.is_string()) {
     WrongType(value, field, "a write level",
               absl::StrCat("known: ", Listed({kWriteLevels, kWriteLevels + 8}),
@@ -297,15 +299,15 @@ void WriteLevelCodec::Read(const DocValue& value, const Field& field,
     level.kind = WriteLevelSpec::Kind::kCount;
     if (!absl::SimpleAtoi(*copies, &level.copies) || level.copies == 0 ||
         level.copies > 999) {
-      Malformed(value, "a write level",
-                "the number of copies is 1 to 999: \"k(2)\"", log);
+      Malformed(value, "write level",
+                "the number of copies must be 1 to 999: \"k(2)\"", log);
       return;
     }
     *out = level;
     return;
   }
   if (value.text == "k") {
-    log->Error(value.span, "write level \"k\" needs its number",
+    log->Error(value.span, "write level \"k\" requires a number of copies",
                "write \"k(2)\"");
     return;
   }
@@ -349,12 +351,13 @@ void CountRangeCodec::Read(const DocValue& value, const Field& field,
                       : absl::SimpleAtoi(text.substr(0, dots), &low) &&
                             absl::SimpleAtoi(text.substr(dots + 2), &high);
   if (!ok) {
-    Malformed(value, "a range of integers", "write 3 or \"1..8\"", log);
+    Malformed(value, "integer range", "write 3 or \"1..8\"", log);
   } else if (low > high) {
     log->Error(
         value.span,
-        absl::StrCat("the range \"", text, "\" begins above its end"),
-        absl::StrCat("write the smaller end first: \"", high, "..", low, "\""));
+        absl::StrCat("invalid range \"", text, "\": min is greater than max"),
+        absl::StrCat("write the smaller value first: \"", high, "..", low,
+                     "\""));
   } else if (InBounds(low, std::nullopt, value, field, log) &&
              InBounds(high, std::nullopt, value, field, log)) {
     *out = {static_cast<std::uint64_t>(low), static_cast<std::uint64_t>(high)};

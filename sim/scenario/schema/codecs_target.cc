@@ -87,7 +87,7 @@ void NodeListCodec::Read(const DocValue& value, const Field& field,
     if (node == kNoNode) return;
     if (absl::c_linear_search(read, node)) {
       log->Error(item.span, absl::StrCat(NodeName(node), " is listed twice"),
-                 "keep one of them");
+                 "remove the duplicate");
       return;
     }
     read.push_back(node);
@@ -113,7 +113,7 @@ void ZonesCodec::Read(const DocValue& value, const Field& field,
   for (const DocEntry& entry : value.entries) {
     if (!IsIdentifier(entry.key)) {
       log->Error(entry.span,
-                 absl::StrCat("\"", entry.key, "\" cannot name a zone"),
+                 absl::StrCat("invalid zone name \"", entry.key, "\""),
                  "use letters, digits, '-', '_' and '.'");
       continue;
     }
@@ -164,7 +164,7 @@ void TargetListCodec::Read(const DocValue& value, const Field& field,
     }
   }
   if (value.items.empty()) {
-    log->Error(value.span, absl::StrCat("`", field.key, "` names no node"),
+    log->Error(value.span, absl::StrCat("`", field.key, "` must not be empty"),
                absl::StrCat(kTargetHelp, Listed(NamesOf<Role>().All())));
   }
   *out = std::move(read);
@@ -227,8 +227,10 @@ void NodeLimitCodec::Read(const DocValue& value, const Field& field,
     // --set passes numbers as text.
     if (InBounds(count, std::nullopt, value, field, log)) *out = {false, count};
   } else if (!value.is_integer()) {
-    WrongType(value, field, "a number of nodes or \"minority\"",
-              "write 1, or \"minority\" for the most below half", log);
+    WrongType(
+        value, field, "a number of nodes or \"minority\"",
+        "write a number, or \"minority\" for fewer than half of the nodes",
+        log);
   } else if (auto n = ReadInteger(value, field, log)) {
     *out = {false, static_cast<std::uint32_t>(*n)};
   }

@@ -20,30 +20,32 @@ void FinishPartition(const DocValue& row, FaultSpec* fault,
                      (Has(row, "sides") && !Has(row, "bridge") ? 1 : 0);
   if (shapes != 1) {
     log->Error(KindSpan(row),
-               shapes == 0 ? "this partition does not say what to cut"
-                           : "this partition mixes several shapes",
-               "give one of: sides = [[\"leader\"], [\"others\"]]; "
-               "isolate = \"leader\"; from = \"n1\", to = \"n2\"; "
-               "bridge = \"n3\" (with two sides, or none)");
+               shapes == 0 ? "partition does not specify which links to cut"
+                           : "partition specifies more than one shape",
+               "specify one of: sides = [[\"leader\"], [\"others\"]]; isolate "
+               "= \"leader\"; from = \"n1\", to = \"n2\"; bridge = \"n3\" "
+               "(with two sides, or none)");
     return;
   }
   if (Has(row, "except") && !Has(row, "isolate")) {
-    log->Error(Locate(row, "except").span, "`except` belongs to `isolate`",
-               "sides, from and to name all that they cut");
+    log->Error(Locate(row, "except").span, "`except` requires `isolate`",
+               "`sides`, `from` and `to` affect only the nodes that they list");
   }
   if (Has(row, "isolate")) {
     p.shape = PartitionShape::kIsolate;
   } else if (one_way) {
     p.shape = PartitionShape::kOneWay;
     if (!Has(row, "from") || !Has(row, "to")) {
-      log->Error(KindSpan(row), "a one-way partition has two ends",
-                 "give both `from` and `to`");
+      log->Error(KindSpan(row),
+                 "a one-way partition requires both `from` and `to`",
+                 "add the missing key");
     }
   } else if (Has(row, "bridge")) {
     p.shape = PartitionShape::kBridge;
     if (!p.sides.empty() && p.sides.size() != 2) {
-      log->Error(Locate(row, "sides").span, "a bridge stands between two sides",
-                 "give two sides, or none to choose them at random");
+      log->Error(Locate(row, "sides").span,
+                 "`bridge` requires exactly two sides",
+                 "specify two sides, or omit `sides` to choose them at random");
     }
   } else {
     p.shape = PartitionShape::kSides;
@@ -56,9 +58,10 @@ void FinishLinkFault(const DocValue& row, const FaultSpec& fault,
   const bool one_way = Has(row, "from") && Has(row, "to");
   if (Has(row, "between") == one_way ||
       (Has(row, "between") && (Has(row, "from") || Has(row, "to")))) {
-    log->Error(KindSpan(row),
-               "a link fault needs either `between`, or `from` and `to`",
-               "write `between = [a, b]` for both ways, or `from = a, to = b`");
+    log->Error(
+        KindSpan(row),
+        "a link fault needs either `between`, or `from` and `to`",
+        "write `between = [a, b]` for both directions, or `from = a, to = b`");
   } else if (Has(row, "between") && link.between.size() != 2) {
     log->Error(Locate(row, "between").span,
                "`between` takes exactly two targets",
@@ -74,7 +77,7 @@ void FinishLinkFault(const DocValue& row, const FaultSpec& fault,
                          .reorder = 0,
                          .bandwidth = 0,
                          .hold = false}) {
-    log->Error(KindSpan(row), "this link fault changes nothing",
+    log->Error(KindSpan(row), "this link fault has no effect",
                "add delay, loss, duplicate, reorder, bandwidth or hold = true");
   }
 }
@@ -101,8 +104,8 @@ void FinishTime(const DocValue& row, const FaultSpec& fault,
              : "add at = \"2s\", or when = { event = \"leader-changed\" }");
   }
   if (fault.duration && fault.duration->low == 0) {
-    log->Error(Locate(row, "for").span, "a fault lasts longer than 0s",
-               "leave `for` out to have it last until settling");
+    log->Error(Locate(row, "for").span, "`for` must be greater than 0s",
+               "omit `for` to keep the fault active until the settle phase");
   }
 }
 
@@ -113,7 +116,7 @@ void FinishFault(const DocValue& row, void* object, DiagnosticLog* log) {
   const DocEntry* id = row.Find("id");
   if (id != nullptr && id->value.is_string() && !IsIdentifier(fault->id)) {
     log->Error(id->value.span,
-               absl::StrCat("\"", fault->id, "\" cannot be a fault's id"),
+               absl::StrCat("invalid fault ID \"", fault->id, "\""),
                "use letters, digits, '-', '_' and '.', without spaces");
   }
   if (!Has(row, "do") || !row.Find("do")->value.is_string() ||

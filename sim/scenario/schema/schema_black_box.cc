@@ -35,41 +35,44 @@ const Table& StoreMixTable() {
       "Relative weights of the operations.",
       {Value<Count32, &S::get>("get", "reads").Between(0, kMaxWeight),
        Value<Count32, &S::put>("put", "writes").Between(0, kMaxWeight),
-       Value<Count32, &S::del>(
-           "delete", "writes and deletes of keys that live for a short time")
+       Value<Count32, &S::del>("delete",
+                               "writes and deletes of short-lived keys")
            .Between(0, kMaxWeight),
-       Value<Count32, &S::cas>("cas", "a read, and then a compare-and-set")
+       Value<Count32, &S::cas>("cas", "reads followed by a compare-and-set")
            .Between(0, kMaxWeight),
        Value<Count32, &S::multi>(
            "append", "transactions that read lists and append to them")
            .Between(0, kMaxWeight),
        Value<Count32, &S::transfer>(
-           "transfer", "transactions that move money, or add up all accounts")
+           "transfer", "transactions that transfer money or sum all accounts")
            .Between(0, kMaxWeight),
-       Value<Count32, &S::set>("set", "adds to one set, and reads of it")
+       Value<Count32, &S::set>("set", "adds and reads on a single set")
            .Between(0, kMaxWeight),
        Value<Count32, &S::counter>("counter",
-                                   "increments of one counter, and reads of it")
+                                   "increments and reads on a single counter")
            .Between(0, kMaxWeight),
        Value<Count32, &S::log>(
-           "log", "appends to one log, and reads of its new entries")
+           "log", "appends and reads of new entries on a single log")
            .Between(0, kMaxWeight),
-       Value<Count32, &S::queue>("queue", "enqueues to one queue, and dequeues")
+       Value<Count32, &S::queue>("queue",
+                                 "enqueues and dequeues on a single queue")
            .Between(0, kMaxWeight),
-       Value<Count32, &S::mutex>(
-           "lock", "attempts to acquire a lock, hold it and release it")
+       Value<Count32, &S::mutex>("lock",
+                                 "attempts to acquire, hold and release a lock")
            .Between(0, kMaxWeight)});
   return kTable;
 }
 
 const Table& StoreLevelsTable() {
   using S = LevelsSpec;
-  static const Table kTable = InlineTable<S>(
-      "The consistency level that clients request.",
-      {Value<ReadLevelCodec, &S::read>(
-           "read", "strong, or local: the server's own copy, which may be old"),
-       Value<ChoiceCodec<txn::Isolation>, &S::isolation>("isolation",
-                                                         "of transactions")});
+  static const Table kTable =
+      InlineTable<S>("The consistency level that clients request.",
+                     {Value<ReadLevelCodec, &S::read>(
+                          "read",
+                          "read consistency: strong, or local (the server's "
+                          "own copy, which may be stale)"),
+                      Value<ChoiceCodec<txn::Isolation>, &S::isolation>(
+                          "isolation", "transaction isolation level")});
   return kTable;
 }
 
@@ -85,9 +88,10 @@ Table Only(Table table, std::initializer_list<Slice> keys) {
 const Table& HostTable() {
   using S = HostSpec;
   static const Table kTable = Section<S>(
-      "What the run of a capsule has used. Written by the tool; `replay` says "
-      "what has changed.",
-      {Value<TextCodec, &S::machine>("machine", "kernel, CPU and its features"),
+      "The host environment of a capsule's run. Written by Wringer; `replay` "
+      "reports any differences.",
+      {Value<TextCodec, &S::machine>("machine",
+                                     "kernel, CPU model and CPU features"),
        Value<StringListCodec, &S::files>(
            "files",
            "hash and path of each file and listed directory, or \"missing "
@@ -104,14 +108,14 @@ const Table& StoreWorkloadTable() {
         table.fields.begin() + 1,
         Value<Maybe<Count32>, &WorkloadSpec::pinned_clients>(
             "pinned_clients",
-            "how many of the clients stay with one node even if it fails them; "
-            "unset: none, or the swarm adds some",
+            "number of clients that stay with one node even if their requests "
+            "fail (default: none, but the swarm may add some)",
             "3"));
     table.fields.push_back(
         Value<Maybe<SizeCodec>, &WorkloadSpec::max_value_size>(
             "max_value_size",
-            "puts write values of all sizes up to this; unset: a few bytes, or "
-            "the swarm's choice if the client is built in",
+            "max size of the values written (default: a few bytes, or chosen "
+            "by the swarm for built-in clients)",
             "\"16KiB\"")
             .Between(0, kMaxValueSize));
     for (Field& field : table.fields) {
@@ -120,7 +124,7 @@ const Table& StoreWorkloadTable() {
       if (field.key == "mix") field.table = StoreMixTable;
       if (field.key == "levels") field.table = StoreLevelsTable;
       if (field.key == "pace") {
-        field.about = "the think time before each operation";
+        field.about = "think time before each operation";
         field.example = "\"closed 10ms..50ms\"";
       }
     }
@@ -139,14 +143,16 @@ const Table& BlackBoxExpectTable() {
     table.fields.insert(
         std::ranges::find(table.fields, Slice("availability"), &Field::key),
         {Value<ChoiceCodec<MustServe>, &S::serves>(
-             "serves", "when operations must succeed, after the recovery time"),
+             "serves",
+             "when operations must succeed, once the recovery time has passed"),
          Value<FlagCodec, &S::nodes_recover>(
              "nodes_recover",
-             "after the faults every node is ready again, and as many serve "
-             "clients as before"),
+             "require that after the faults, every node becomes ready and as "
+             "many nodes serve clients as before"),
          Value<StringListCodec, &S::crashes>(
              "crashes",
-             "programs that may die of a signal such as SIGSEGV; \"*\": any",
+             "programs that are allowed to crash with a signal such as "
+             "SIGSEGV; \"*\" allows all",
              "[\"worker\"]")});
     return table;
   }();

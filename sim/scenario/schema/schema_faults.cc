@@ -63,53 +63,60 @@ void FinishTrigger(const DocValue& table, void*, DiagnosticLog* log) {
   if (found != 1) {
     log->Error(
         table.span,
-        found == 0 ? "this trigger waits for nothing"
-                   : "this trigger waits for several things",
-        "name one of mark, event, role, fault, ended, log, call, "
-        "function: when = { event = \"disk-sync\", node = \"n1\", count = 3 }");
+        found == 0 ? "trigger has no condition"
+                   : "trigger has more than one condition",
+        "specify one of mark, event, role, fault, ended, log, call, function: "
+        "when = { event = \"disk-sync\", node = \"n1\", count = 3 }");
   }
 }
 
 const Table& TriggerTable() {
   using S = FaultTrigger;
   static const Table kTable = InlineTable<S>(
-      "What makes a fault fire, instead of a time. Takes one of the first "
-      "eight keys.",
+      "A trigger that fires the fault, as an alternative to `at`. Exactly one "
+      "of the first eight keys is required.",
       {Whole<OnMarkCodec>(
            "mark",
-           "a coverage probe (a mark in the code) is reached; for your own "
-           "system, a `sometimes` assertion of this name holds",
+           "fire when this coverage probe is reached or, in your own system, "
+           "when this `sometimes` assertion holds",
            "\"wal.torn_tail\""),
-       Whole<OnEventCodec>("event", "an event happens", "\"disk-sync\""),
-       Whole<OnRoleCodec>("role", "a node becomes leader or follower",
+       Whole<OnEventCodec>("event", "fire when this event occurs",
+                           "\"disk-sync\""),
+       Whole<OnRoleCodec>("role", "fire when a node takes this role",
                           "\"leader\""),
-       Whole<OnFaultCodec>("fault", "the fault with this id fires", "\"cut\""),
-       Whole<OnEndCodec>("ended", "the fault with this id ends", "\"cut\""),
-       Whole<OnLogCodec>("log", "your own system: a node prints this text",
-                         "\"sending snapshot\""),
+       Whole<OnFaultCodec>("fault", "fire when the fault with this ID fires",
+                           "\"cut\""),
+       Whole<OnEndCodec>("ended", "fire when the fault with this ID ends",
+                         "\"cut\""),
+       Whole<OnLogCodec>(
+           "log", "your own system only: fire when a node prints this text",
+           "\"sending snapshot\""),
        Whole<OnCallCodec>("call",
-                          "programs: a thread is about to make this syscall, "
-                          "and waits until the fault has fired",
+                          "programs only: fire just before this syscall; the "
+                          "calling thread waits until the fault has fired",
                           "\"rename\""),
        Whole<OnFunctionCodec>(
            "function",
-           "programs: a thread enters a function with this name, where * "
-           "matches anything, and waits until the fault has fired",
+           "programs only: fire on entry to this function (* is a wildcard); "
+           "the thread waits until the fault has fired",
            "\"*.applySnapshot\""),
        Value<OptionalTextCodec, &S::file>(
            "file",
-           "call: only on this path below /data, where * matches anything; or "
-           "\"socket\"",
+           "restrict `call` to this path under /data (* is a wildcard), or to "
+           "sockets with \"socket\"",
            "\"wal/*.log\""),
        Value<Maybe<TargetCodec>, &S::node>(
-           "node", "only on this node; unset: on any node", "\"old-leader\""),
+           "node", "restrict the trigger to this node (default: any node)",
+           "\"old-leader\""),
        Value<Maybe<DurationCodec>, &S::from>(
            "from",
-           "count only from this time of the load; unset: from the boot",
+           "ignore occurrences before this time, measured from the start of "
+           "the load (default: count from boot)",
            "\"2s\""),
-       Value<Count64, &S::count>("count", "the n-th time").AtLeast(1),
-       Value<DurationCodec, &S::after>("after",
-                                       "how much later the fault fires")},
+       Value<Count64, &S::count>("count", "fire on the nth occurrence")
+           .AtLeast(1),
+       Value<DurationCodec, &S::after>(
+           "after", "delay between the trigger and the fault")},
       FinishTrigger);
   return kTable;
 }
@@ -132,11 +139,10 @@ constexpr std::pair<Slice, Slice> kUsualWords[] = {
      "write do = \"crash\" to kill the process, or \"power-loss\" for the "
      "machine"},
     {"restart",
-     "write do = \"crash\", for = \"1s\": the node starts again after that "
-     "time"},
+     "write do = \"crash\", for = \"1s\": the node restarts after that time"},
     {"reboot",
-     "write do = \"power-loss\", for = \"1s\": the node starts again after "
-     "that time"},
+     "write do = \"power-loss\", for = \"1s\": the node restarts after that "
+     "time"},
     {"stop",
      "write do = \"crash\" to kill the process, or \"pause\" to suspend it"},
     {"start", "give the crash a `for`, or end it with do = \"heal\""},
@@ -164,23 +170,29 @@ const std::vector<Field>& CommonFields() {
   using S = FaultSpec;
   static const std::vector<Field> kFields = {
       Value<TextCodec, &S::id>(
-          "id", "a unique name; unset: its kind, as crash, crash-2", "\"cut\""),
-      Value<AtCodec, &S::trigger>("at", "when, in simulated time", "\"2s\""),
+          "id",
+          "unique ID; defaults to the fault type, as in crash and crash-2",
+          "\"cut\""),
+      Value<AtCodec, &S::trigger>(
+          "at", "simulated time at which the fault fires", "\"2s\""),
       WhenField(),
-      Value<FaultKindCodec, &S::kind>("do", "the kind of fault",
-                                      "\"partition\"")
+      Value<FaultKindCodec, &S::kind>("do", "fault type", "\"partition\"")
           .Required(),
-      Value<TargetListCodec, &S::nodes>("node", "the nodes to hit",
-                                        "\"leader\"")
+      Value<TargetListCodec, &S::nodes>("node", "target nodes", "\"leader\"")
           .For(kOnNodes),
       Value<Maybe<DurationRangeCodec>, &S::duration>(
-          "for", "how long; unset: until a heal, or settling", "\"1s..3s\"")
+          "for",
+          "duration; if unset, the fault lasts until a heal or the settle "
+          "phase",
+          "\"1s..3s\"")
           .For(kLasting),
       Value<Maybe<DurationCodec>, &S::every>(
-          "every", "the fault strikes again after this time", "\"10s\"")
+          "every", "interval at which the fault repeats", "\"10s\"")
           .AtLeast(kMillisecond),
-      Value<Maybe<Count32>, &S::times>(
-          "times", "how often it strikes; unset: until the load ends", "5")
+      Value<Maybe<Count32>, &S::times>("times",
+                                       "number of times the fault fires; if "
+                                       "unset, it repeats until the load ends",
+                                       "5")
           .Between(1, kMaxRepeats),
   };
   return kFields;
@@ -198,53 +210,57 @@ const std::vector<Field>& NetworkFields() {
           .For(kPartitions),
       Value<TargetListCodec, &S::partition, &P::isolate>(
           "isolate",
-          "nodes cut off from every other replica and from the config service",
+          "nodes to isolate from all other replicas and the config service",
           "\"leader\"")
           .For(kPartitions),
       Value<TargetListCodec, &S::partition, &P::except>(
-          "except", "isolate: nodes that they still reach", "\"config\"")
+          "except", "nodes that remain reachable from the isolated nodes",
+          "\"config\"")
           .For(kPartitions),
       Value<TargetListCodec, &S::partition, &P::from>(
-          "from", "one way: the senders whose messages are lost", "\"n1\"")
+          "from", "senders whose messages are dropped in a one-way partition",
+          "\"n1\"")
           .For(kPartitions),
       Value<TargetListCodec, &S::partition, &P::to>(
-          "to", "one way: the receivers", "\"n2\"")
+          "to", "receivers in a one-way partition", "\"n2\"")
           .For(kPartitions),
       Value<Maybe<TargetCodec>, &S::partition, &P::bridge>(
-          "bridge", "reaches both halves, which do not reach each other",
-          "\"n3\"")
+          "bridge", "node that stays connected to both sides", "\"n3\"")
           .For(kPartitions),
       Value<TargetListCodec, &S::link, &L::between>(
-          "between", "two targets, both ways", "[\"n1\", \"n2\"]")
+          "between", "two targets whose links are affected in both directions",
+          "[\"n1\", \"n2\"]")
           .For(kLinks),
-      Value<TargetListCodec, &S::link, &L::from>("from", "one way: senders",
-                                                 "\"n1\"")
+      Value<TargetListCodec, &S::link, &L::from>(
+          "from", "senders, to affect only one direction", "\"n1\"")
           .For(kLinks),
-      Value<TargetListCodec, &S::link, &L::to>("to", "one way: receivers",
-                                               "\"n2\"")
+      Value<TargetListCodec, &S::link, &L::to>(
+          "to", "receivers, to affect only one direction", "\"n2\"")
           .For(kLinks),
-      Value<DelayCodec, &S::link, &L::delay>("delay", "added to the latency",
+      Value<DelayCodec, &S::link, &L::delay>("delay", "additional latency",
                                              "\"10ms..50ms\"")
           .For(kLinks),
       Value<Maybe<ShareCodec>, &S::link, &L::stragglers>(
-          "stragglers", "only this share of the messages gets `delay`",
+          "stragglers", "apply `delay` to only this percentage of messages",
           "\"10%\"")
           .For(kLinks),
-      Value<ShareCodec, &S::link, &L::loss>("loss", "messages lost", "\"20%\"")
+      Value<ShareCodec, &S::link, &L::loss>(
+          "loss", "percentage of messages dropped", "\"20%\"")
           .For(kLinks),
       Value<ShareCodec, &S::link, &L::duplicate>(
-          "duplicate", "messages that arrive twice", "\"5%\"")
+          "duplicate", "percentage of messages duplicated", "\"5%\"")
           .For(kLinks),
       Value<ShareCodec, &S::link, &L::reorder>(
-          "reorder", "messages that are reordered (network.order = \"any\")",
+          "reorder",
+          "percentage of messages reordered; requires network.order = \"any\"",
           "\"5%\"")
           .For(kLinks),
       Value<NewBandwidthCodec, &S::link, &L::bandwidth>(
-          "bandwidth", "limits the bandwidth of the link", "\"1Mbit/s\"")
+          "bandwidth", "bandwidth limit of the link", "\"1Mbit/s\"")
           .AtLeast(1)
           .For(kLinks),
       Value<FlagCodec, &S::link, &L::hold>(
-          "hold", "hold every message until the fault ends", "true")
+          "hold", "queue all messages until the fault ends", "true")
           .For(kLinks),
   };
   return kFields;
@@ -255,20 +271,18 @@ const std::vector<Field>& NodeFields() {
   constexpr std::int64_t kDay = std::int64_t{86'400} * kSecond;
   static const std::vector<Field> kFields = {
       Value<ShareCodec, &S::keep>(
-          "keep", "probability that an unsynced piece survives", "\"50%\"")
+          "keep", "probability that each unsynced change survives", "\"50%\"")
           .For(Of(K::kPowerLoss, K::kOsCrash)),
       Value<Count64, &S::state>(
           "state",
-          "not 0: replaces `keep` by the n-th of the states that the power "
-          "loss may leave, at most 64; higher numbers lose more",
+          "if not 0, select the nth of up to 64 possible crash states instead "
+          "of using `keep`; higher numbers lose more data",
           "3")
           .For(Of(K::kPowerLoss)),
-      Value<DurationCodec, &S::by>("by", "how far the clock jumps",
-                                   "\"-400ms\"")
+      Value<DurationCodec, &S::by>("by", "size of the clock jump", "\"-400ms\"")
           .Between(-kDay, kDay)
           .For(Of(K::kClockStep)),
-      Value<RateErrorCodec, &S::rate>("rate", "rate error of the clocks",
-                                      "\"500ppm\"")
+      Value<RateErrorCodec, &S::rate>("rate", "clock drift rate", "\"500ppm\"")
           .Between(-500'000, 500'000)
           .For(Of(K::kClockDrift)),
   };
@@ -278,57 +292,60 @@ const std::vector<Field>& NodeFields() {
 const std::vector<Field>& DiskFields() {
   using S = FaultSpec;
   static const std::vector<Field> kFields = {
-      Value<SizeCodec, &S::spare>("spare", "bytes that may still be written",
+      Value<SizeCodec, &S::spare>("spare", "free space that remains",
                                   "\"4KiB\"")
           .For(Of(K::kDiskFull)),
       Value<FlagSetCodec<IoCalls>, &S::on>(
           "on",
-          "which calls fail or hang; names: changes of names, and syncs of "
-          "directories; journal: commits of the file system, which turns "
-          "read-only until it is mounted again; write-back: of the page "
-          "cache, which the next sync reports",
+          "I/O operations that fail or hang: read, write, sync, names (name "
+          "changes and directory syncs), journal (file system commits; the "
+          "file system is read-only until remounted), write-back (background "
+          "writes; the next sync reports the error)",
           "[\"write\", \"sync\"]")
           .For(Of(K::kIoError, K::kIoHang)),
       Value<Count64, &S::errors>(
-          "errors", "how many of each kind of call fail; 0: all until the end",
+          "errors", "number of failures per operation type; 0 means unlimited",
           "3")
           .For(Of(K::kIoError)),
-      Value<Count64, &S::writes>("writes",
-                                 "how many are lost; 0: all until the end", "3")
+      Value<Count64, &S::writes>(
+          "writes", "number of lost writes; 0 means unlimited", "3")
           .For(Of(K::kLostWrite)),
       Value<FlagCodec, &S::misdirected>(
-          "misdirected", "the lost bytes overwrite another page", "true")
+          "misdirected", "write the lost data to another page", "true")
           .For(Of(K::kLostWrite)),
-      Value<Count64, &S::reads>("reads",
-                                "how many are wrong; 0: all until the end", "3")
+      Value<Count64, &S::reads>(
+          "reads", "number of misdirected reads; 0 means unlimited", "3")
           .For(Of(K::kMisdirectedRead)),
       Value<FlagCodec, &S::sticky>(
-          "sticky", "these places stay wrong until they are rewritten", "true")
+          "sticky",
+          "keep returning wrong data for a location until it is rewritten",
+          "true")
           .For(Of(K::kMisdirectedRead)),
       Value<FlagCodec, &S::snapshot>(
           "snapshot",
-          "the disk as a whole goes back, like that of a virtual machine; else "
-          "files are copied back, which a node can notice",
+          "roll back the whole disk, like a VM snapshot; otherwise files are "
+          "restored from a backup, which a node can detect",
           "true")
           .For(Of(K::kOldDisk)),
-      Value<ChoiceCodec<FileClass>, &S::files>("files", "only these files",
-                                               "\"wal\"")
+      Value<ChoiceCodec<FileClass>, &S::files>(
+          "files", "class of files to affect", "\"wal\"")
           .For(Of(K::kIoError, K::kIoHang, K::kBitRot, K::kBadSector,
                   K::kLostWrite, K::kMisdirectedRead)),
-      Value<OptionalTextCodec, &S::path>("path",
-                                         "only files whose path contains this "
-                                         "text, or matches it if it has a *",
-                                         "\"wal/*.log\"")
+      Value<OptionalTextCodec, &S::path>(
+          "path",
+          "affect only files whose path contains this text, or matches it if "
+          "it has a * wildcard",
+          "\"wal/*.log\"")
           .For(Of(K::kIoError, K::kIoHang, K::kBitRot, K::kBadSector,
                   K::kLostWrite, K::kMisdirectedRead)),
-      Value<NodeCodec, &S::disk_of>("from", "whose disk the node gets",
-                                    "\"n1\"")
+      Value<NodeCodec, &S::disk_of>(
+          "from", "node whose disk is copied to the target", "\"n1\"")
           .For(Of(K::kForeignDisk)),
-      Value<Count32, &S::factor>(
-          "factor", "how many times longer the disk, or the CPU, takes", "50")
+      Value<Count32, &S::factor>("factor", "slowdown factor", "50")
           .Between(2, 100'000)
           .For(Of(K::kSlowDisk, K::kSlowCpu)),
-      Value<CountRangeCodec, &S::bits>("bits", "how many flip", "\"1..8\"")
+      Value<CountRangeCodec, &S::bits>("bits", "number of bits to flip",
+                                       "\"1..8\"")
           .Between(1, 4096)
           .For(Of(K::kBitRot)),
   };
@@ -339,27 +356,30 @@ const std::vector<Field>& CommandFields() {
   using S = FaultSpec;
   static const std::vector<Field> kFields = {
       Value<ChoiceCodec<ConfigAction>, &S::config>(
-          "action", "what is done with the node", "\"grant\"")
+          "action", "action to perform on the node", "\"grant\"")
           .For(Of(K::kConfig)),
       Value<NodeListCodec, &S::in_sync>(
           "in_sync",
-          "grant: the new in-sync set; empty: the config service decides",
+          "new in-sync set for `grant`; if empty, the config service decides",
           "[\"n2\", \"n3\"]")
           .For(Of(K::kConfig)),
       Value<ChoiceCodec<MembershipAction>, &S::membership>(
-          "action", "what is done with the node", "\"add\"")
+          "action", "action to perform on the node", "\"add\"")
           .For(Of(K::kMembership)),
-      Value<TextCodec, &S::key>(
-          "key",
-          "split: first key of the new shard; move, merge: any key of it",
-          "\"k500\"")
+      Value<TextCodec, &S::key>("key",
+                                "for a split, the first key of the new shard; "
+                                "for a move or merge, any key in the shard",
+                                "\"k500\"")
           .For(kShards),
       Value<Count32, &S::group>(
-          "group", "group that gets the shard, or whose members change", "3")
+          "group",
+          "destination group of the shard, or group whose membership changes",
+          "3")
           .Between(0, 1000)
           .For(Of(K::kMoveShard, K::kMembership)),
-      Value<TextListCodec, &S::faults>("faults", "ids to end; empty: all",
-                                       "[\"cut\"]")
+      Value<TextListCodec, &S::faults>(
+          "faults", "IDs of the faults to end; if empty, all faults end",
+          "[\"cut\"]")
           .For(Of(K::kHeal)),
   };
   return kFields;
@@ -375,7 +395,9 @@ std::vector<Field> FaultFields() {
 }
 
 const Table& FaultTable() {
-  static const Table kTable{.about = "One fault of the timeline.",
+  static const Table kTable{.about =
+                                "Each entry is one fault. Keys apply to the "
+                                "fault types in parentheses.",
                             .style = TableStyle::kInline,
                             .fields = FaultFields(),
                             .defaults = DefaultOf<FaultSpec>,
@@ -390,11 +412,11 @@ const Table& FaultTable() {
 
 const Table& FaultsTable() {
   using S = FaultsSpec;
-  static const Table kTable =
-      Section<S>("The faults of the run.",
-                 {Rows<&S::timeline>("timeline", FaultTable,
-                                     "explicit faults, one per line"),
-                  SubTable<&S::random>("random", RandomFaultsTable)});
+  static const Table kTable = Section<S>(
+      "Faults to inject: an explicit timeline, random faults, or both.",
+      {Rows<&S::timeline>("timeline", FaultTable,
+                          "explicit faults, one per line"),
+       SubTable<&S::random>("random", RandomFaultsTable)});
   return kTable;
 }
 

@@ -17,20 +17,23 @@ const Table& LimitsTable() {
   using S = RunLimits;
   static const Table kTable = InlineTable<S>(
       "A run that exceeds a limit is inconclusive.",
-      {Value<Count64, &S::events>("events", "events in the world").AtLeast(1),
+      {Value<Count64, &S::events>("events", "max number of simulation events")
+           .AtLeast(1),
        Value<DurationCodec, &S::wall>(
-           "wall", "real time; a sweep reports a longer run as a hang")
+           "wall",
+           "max wall-clock time; a sweep reports a longer run as a hang")
            .AtLeast(1)});
   return kTable;
 }
 
 const Table& KeysTable() {
   using S = KeysSpec;
-  static const Table kTable = InlineTable<S>(
-      "The keys.",
-      {Value<Count64, &S::count>("count", "how many").Between(1, 10'000'000),
-       Value<KeyPickCodec, &S::pick>("pick", "how operations choose their keys",
-                                     "\"zipf 0.9\"")});
+  static const Table kTable =
+      InlineTable<S>("The key space.",
+                     {Value<Count64, &S::count>("count", "number of keys")
+                          .Between(1, 10'000'000),
+                      Value<KeyPickCodec, &S::pick>(
+                          "pick", "key access distribution", "\"zipf 0.9\"")});
   return kTable;
 }
 
@@ -40,34 +43,35 @@ const Table& MixTable() {
       "Relative weights of the operations.",
       {Value<Count32, &S::get>("get", "reads").Between(0, 1'000'000),
        Value<Count32, &S::put>("put", "writes").Between(0, 1'000'000),
-       Value<Count32, &S::del>("delete", "deletions").Between(0, 1'000'000),
-       Value<Count32, &S::cas>("cas",
-                               "compare-and-set; not with the quorum model")
+       Value<Count32, &S::del>("delete", "deletes").Between(0, 1'000'000),
+       Value<Count32, &S::cas>(
+           "cas",
+           "compare-and-set operations; not supported by the quorum model")
            .Between(0, 1'000'000),
        Value<Count32, &S::scan>(
-           "scan", "reads of many keys at once; not with the quorum model")
+           "scan", "range scans; not supported by the quorum model")
            .Between(0, 1'000'000),
        Value<Count32, &S::merge>("merge",
-                                 "changes of counters and sets; needs "
-                                 "several regions that accept writes")
+                                 "counter and set updates; requires multiple "
+                                 "regions that accept writes")
            .Between(0, 1'000'000),
        Value<Count32, &S::transfer>(
            "transfer",
-           "transactions that move money between two accounts, or add "
-           "up all accounts; this and the next ones need a replicated "
-           "log")
+           "transactions that transfer money between two accounts or sum all "
+           "accounts; all transactions require a replicated log")
            .Between(0, 1'000'000),
        Value<Count32, &S::multi>(
-           "multi", "transactions that read some keys and write some of them")
+           "multi",
+           "transactions that read several keys and write some of them")
            .Between(0, 1'000'000),
        Value<Count32, &S::pair>(
            "pair",
-           "transactions that take from one of two registers, if both "
-           "together have enough")
+           "transactions that add to one of two registers, or subtract from it "
+           "if their sum stays non-negative (tests for write skew)")
            .Between(0, 1'000'000),
        Value<Count32, &S::lock>("lock",
-                                "transactions that take a lock for 20 "
-                                "ms, and then write to what it protects")
+                                "transactions that acquire a lock for 20 ms "
+                                "and then write to the protected resource")
            .Between(0, 1'000'000)});
   return kTable;
 }
@@ -75,27 +79,29 @@ const Table& MixTable() {
 const Table& LevelsTable() {
   using S = LevelsSpec;
   static const Table kTable = InlineTable<S>(
-      "The consistency levels that clients ask for. Transactions use only "
+      "The consistency levels that clients request. Transactions use only "
       "`isolation`; they write at the default level.",
       {Value<ReadLevelCodec, &S::read>(
-           "read", "local, session, bounded(D), leader, lease, quorum, strong",
+           "read",
+           "read consistency; one of: local, session, bounded(D), leader, "
+           "lease, quorum, strong",
            "\"bounded(100ms)\""),
        Value<WriteLevelCodec, &S::write>(
            "write",
-           "default, mem, os, local, k(N), quorum, all, any; default: "
-           "as the model is configured",
+           "write durability; one of: default (as configured for the model), "
+           "mem, os, local, k(N), quorum, all, any",
            "\"k(2)\""),
        Value<ChoiceCodec<txn::Isolation>, &S::isolation>(
-           "isolation", "isolation level of transactions")});
+           "isolation", "transaction isolation level")});
   return kTable;
 }
 
 const Table& AvailabilityTable() {
   using S = AvailabilitySpec;
   static const Table kTable = InlineTable<S>(
-      "Fraction of operations that succeed, in every window.",
-      {Value<Maybe<ShareCodec>, &S::min>("min", "min percentage", "\"99%\""),
-       Value<DurationCodec, &S::window>("window", "length of a window")
+      "Required percentage of successful operations in each time window.",
+      {Value<Maybe<ShareCodec>, &S::min>("min", "min success rate", "\"99%\""),
+       Value<DurationCodec, &S::window>("window", "window length")
            .AtLeast(kMillisecond),
        Value<FlagCodec, &S::outside_faults>(
            "outside_faults", "ignore windows that overlap a fault")});
@@ -105,11 +111,14 @@ const Table& AvailabilityTable() {
 const Table& LatencyTable() {
   using S = LatencySpec;
   static const Table kTable = InlineTable<S>(
-      "Max latency. Failed operations count if they raise a figure.",
-      {Value<Maybe<DurationCodec>, &S::p50>("p50", "median", "\"2ms\""),
-       Value<Maybe<DurationCodec>, &S::p99>("p99", "99th percentile",
-                                            "\"60ms\""),
-       Value<Maybe<DurationCodec>, &S::max>("max", "slowest", "\"1s\""),
+      "Latency limits. Failed operations are included only if they increase "
+      "the measured value.",
+      {Value<Maybe<DurationCodec>, &S::p50>("p50", "max median latency",
+                                            "\"2ms\""),
+       Value<Maybe<DurationCodec>, &S::p99>(
+           "p99", "max 99th percentile latency", "\"60ms\""),
+       Value<Maybe<DurationCodec>, &S::max>(
+           "max", "max latency of any operation", "\"1s\""),
        Value<FlagCodec, &S::outside_faults>(
            "outside_faults", "ignore operations during faults")});
   return kTable;
@@ -118,10 +127,10 @@ const Table& LatencyTable() {
 const Table& ThroughputTable() {
   using S = ThroughputSpec;
   static const Table kTable = InlineTable<S>(
-      "Successful operations per second, in every window.",
+      "Required rate of successful operations in each time window.",
       {Value<Maybe<Count64>, &S::min>("min", "min operations per second", "500")
            .AtLeast(1),
-       Value<DurationCodec, &S::window>("window", "length of a window")
+       Value<DurationCodec, &S::window>("window", "window length")
            .AtLeast(kMillisecond),
        Value<FlagCodec, &S::outside_faults>(
            "outside_faults", "ignore windows that overlap a fault")});
@@ -131,39 +140,42 @@ const Table& ThroughputTable() {
 const Table& LagTable() {
   using S = LagSpec;
   static const Table kTable = InlineTable<S>(
-      "How far replicas may be behind the newest one under load.",
-      {Value<Maybe<Count64>, &S::max>("max", "log entries; without a log: keys",
-                                      "1_000"),
+      "Limit on replication lag under load, relative to the most up-to-date "
+      "replica.",
+      {Value<Maybe<Count64>, &S::max>(
+           "max", "max lag in log entries, or in keys if the model has no log",
+           "1_000"),
        Value<DurationCodec, &S::catch_up>(
-           "catch_up", "how long a replica may be further behind, at a time")
+           "catch_up", "how long a replica may continuously exceed `max`")
            .AtLeast(0),
        Value<FlagCodec, &S::outside_faults>("outside_faults",
-                                            "ignore the time during faults")});
+                                            "ignore lag during faults")});
   return kTable;
 }
 
 const Table& LoadChangeTable() {
   using S = LoadChange;
   static const Table kTable = InlineTable<S>(
-      "A step or a burst of the load.",
-      {Value<DurationCodec, &S::at>("at", "when it begins", "\"10s\"")
+      "Each entry is a step change or a burst in the load.",
+      {Value<DurationCodec, &S::at>("at", "start time", "\"10s\"")
            .Between(0, kLongest)
            .Required(),
-       Value<ShareCodec, &S::load>("load",
-                                   "percentage of the usual pace (with `for`: "
-                                   "of the pace at that time); "
-                                   "0%: no requests",
-                                   "\"300%\"")
+       Value<ShareCodec, &S::load>(
+           "load",
+           "request rate as a percentage of the base rate (with `for`, of the "
+           "current rate); 0% stops requests",
+           "\"300%\"")
            .Between(0, 1000 * std::int64_t{kAlways})
            .Required(),
        Value<Maybe<DurationCodec>, &S::duration>(
-           "for", "how long it lasts; unset: until the end", "\"2s\"")
+           "for", "duration (default: until the load ends)", "\"2s\"")
            .AtLeast(1),
        Value<Maybe<DurationCodec>, &S::every>(
-           "every", "it begins again after this time", "\"20s\"")
+           "every", "interval at which the change repeats", "\"20s\"")
            .AtLeast(kMillisecond),
        Value<Maybe<Count32>, &S::times>(
-           "times", "how often it happens; unset: until the end", "3")
+           "times",
+           "number of occurrences (default: repeat until the load ends)", "3")
            .AtLeast(1)});
   return kTable;
 }
@@ -171,39 +183,41 @@ const Table& LoadChangeTable() {
 const Table& DayTable() {
   using S = DaySpec;
   static const Table kTable = InlineTable<S>(
-      "A daily curve: the full pace at noon, less at night.",
+      "A daily load cycle that peaks at noon and is lowest at midnight.",
       {Value<DurationCodec, &S::length>(
-           "length", "of a day in the run; 0s: no daily curve", "\"24s\"")
+           "length", "simulated length of one day; 0s disables the cycle",
+           "\"24s\"")
            .Between(0, kLongest),
-       Value<ShareCodec, &S::low>(
-           "low", "percentage of the pace at midnight, when the run begins")});
+       Value<ShareCodec, &S::low>("low",
+                                  "load at midnight, when the run starts, as a "
+                                  "percentage of the peak")});
   return kTable;
 }
 
 const Table& ScriptTable() {
   using S = ScriptedOp;
   static const Table kTable = InlineTable<S>(
-      "One operation of a fixed list. Shrinking writes such lists.",
-      {Value<Count64, &S::id>("id",
-                              "unique; the value that it writes begins with it")
+      "Each entry is one operation of a fixed script. The shrinker generates "
+      "such scripts.",
+      {Value<Count64, &S::id>(
+           "id", "unique ID, which is also the prefix of the value written")
            .Between(1, std::int64_t{1} << 40)
            .Required(),
-       Value<Count32, &S::client>("client", "number of the client: 3 is c3")
+       Value<Count32, &S::client>("client", "client number, such as 3 for c3")
            .Between(1, 10'000)
            .Required(),
-       Value<DurationCodec, &S::at>(
-           "at",
-           "when it is called; later if the client's previous operation "
-           "has not returned",
-           "\"118ms\"")
+       Value<DurationCodec, &S::at>("at",
+                                    "start time; delayed until the client's "
+                                    "previous operation has returned",
+                                    "\"118ms\"")
            .Required(),
-       Value<ChoiceCodec<ScriptKind>, &S::kind>("do", "the operation",
+       Value<ChoiceCodec<ScriptKind>, &S::kind>("do", "operation type",
                                                 "\"put\"")
            .Required(),
-       Value<Count64, &S::key>("key", "number of the key: 4 is k4")
+       Value<Count64, &S::key>("key", "key number, such as 4 for k4")
            .Between(0, 9'999'999)
            .Required(),
-       Value<SizeCodec, &S::value>("value", "size written by put, cas")
+       Value<SizeCodec, &S::value>("value", "value size for put and cas")
            .Between(8, kLargestValue)});
   return kTable;
 }
@@ -220,14 +234,14 @@ const Table& RunTable() {
            .Between(kMillisecond, kLongest),
        Value<DurationCodec, &S::settle>(
            "settle",
-           "time after the load, when all faults are healed and "
-           "liveness is judged; repeated up to ten times while the "
+           "length of the settle phase after the load, in which faults are "
+           "healed and liveness is checked; repeated up to ten times while the "
            "cluster makes progress")
            .Between(0, kLongest),
        Value<ChoiceCodec<CoreRule>, &S::core>(
            "core",
-           "which nodes are healed after the load; only these must "
-           "agree and serve"),
+           "nodes that are healed after the load; only these must converge and "
+           "serve requests"),
        SubTable<&S::limits>("limits", LimitsTable)});
   return kTable;
 }
@@ -235,8 +249,9 @@ const Table& RunTable() {
 const Table& WorkloadTable() {
   using S = WorkloadSpec;
   static const Table kTable = Section<S>(
-      "What the clients do.",
-      {Value<Count32, &S::clients>("clients", "how many, c1 .. cN")
+      "The client workload.",
+      {Value<Count32, &S::clients>("clients",
+                                   "number of clients, named c1 to cN")
            .Between(1, 10'000),
        SubTable<&S::keys>("keys", KeysTable),
        Value<SizeRangeCodec, &S::values>("values", "size of the values written",
@@ -244,61 +259,67 @@ const Table& WorkloadTable() {
            .Between(8, kLargestValue),
        Value<FlagCodec, &S::records>(
            "records",
-           "puts write records with the fields color, id, n and text; "
-           "not with the quorum model"),
+           "write records with the fields color, id, n and text instead of "
+           "strings; not supported by the quorum model"),
        SubTable<&S::mix>("mix", MixTable),
        Value<DurationCodec, &S::index_at>(
            "index_at",
-           "when a client creates an index of the records by color; "
-           "scans for one color then use it; 0s: never"),
+           "time at which a client creates an index on color, which scans by "
+           "color then use; 0s creates no index"),
        Value<Count32, &S::accounts>("accounts",
-                                    "how many accounts the transfers use")
+                                    "number of accounts for transfers")
            .Between(2, 1'000),
        Value<FlagCodec, &S::fencing>(
-           "fencing", "what a lock protects refuses writes of earlier holders"),
-       Value<FlagCodec, &S::newest>(
-           "newest", "transactions use operations of the newest format"),
+           "fencing",
+           "use fencing tokens, so that a locked resource rejects writes from "
+           "previous lock holders"),
+       Value<FlagCodec, &S::newest>("newest",
+                                    "in transactions, use operations that "
+                                    "require the newest log format"),
        Value<DurationCodec, &S::ttl>(
            "ttl",
-           "the values of half of the multi transactions expire after this "
-           "time; a leaderless cluster gets extra puts that do; 0s: never"),
-       Value<PaceCodec, &S::pace>("pace",
-                                  "closed: next operation after a think "
-                                  "time; open: arrivals at a rate",
-                                  "\"open 500/s\""),
+           "TTL of the values written by half of the multi transactions (in a "
+           "leaderless cluster, by additional puts); 0s disables expiry"),
+       Value<PaceCodec, &S::pace>(
+           "pace",
+           "closed loop with a think time, or open loop with an arrival rate",
+           "\"open 500/s\""),
        Rows<&S::changes>("changes", LoadChangeTable,
-                         "steps and bursts of the pace"),
+                         "step changes and bursts in the load"),
        SubTable<&S::day>("day", DayTable),
        SubTable<&S::levels>("levels", LevelsTable),
-       Value<ChoiceCodec<ClientRoute>, &S::route>("route",
-                                                  "where a client tries first"),
+       Value<ChoiceCodec<ClientRoute>, &S::route>(
+           "route", "node that a client tries first"),
        Value<ChoiceCodec<ClientPath>, &S::through>(
            "through",
-           "how the clients reach the cluster (resp sends about 3 operations "
-           "at once, so a closed loop makes more load)"),
-       Value<DurationCodec, &S::timeout>("timeout", "timeout of one attempt")
+           "client interface (resp pipelines about 3 operations, so a closed "
+           "loop generates more load)"),
+       Value<DurationCodec, &S::timeout>("timeout", "timeout per attempt")
            .AtLeast(kMicrosecond),
        Value<Count32, &S::retries>(
            "retries",
-           "retries with the same request id, apart "
-           "from early repeats and returns to the leader")
+           "max retries with the same request ID, not counting early resends "
+           "and redirects back to the same leader")
            .Between(0, 1'000),
        Value<DurationRangeCodec, &S::backoff>("backoff",
                                               "delay before a retry"),
        Value<FlagCodec, &S::preload>("preload",
-                                     "write every key before the start"),
-       Value<FlagCodec, &S::final_reads>("final_reads",
-                                         "read every key after settling"),
+                                     "write every key before the load starts"),
+       Value<FlagCodec, &S::final_reads>(
+           "final_reads", "read every key after the settle phase"),
        Value<Maybe<Count64>, &S::operations>(
-           "operations", "stop after this many; unset: at run.length", "10_000")
+           "operations",
+           "stop after this many operations (default: continue until "
+           "run.length)",
+           "10_000")
            .AtLeast(1),
        Rows<&S::script>("script", ScriptTable,
-                        "the operations one by one, instead of generating them "
-                        "from mix, values and think time"),
+                        "explicit operations, instead of generating them from "
+                        "mix, values and think time"),
        Value<Count32, &S::script_of>(
            "script_of",
-           "if the script lists the operations of a run: its number of "
-           "clients. The values then have the letters of that run")
+           "number of clients in the run that the script was recorded from; "
+           "used to generate the same values as that run")
            .Between(0, 10'000)});
   return kTable;
 }
@@ -306,27 +327,25 @@ const Table& WorkloadTable() {
 const Table& ExpectTable() {
   using S = ExpectSpec;
   static const Table kTable = Section<S>(
-      "What the run must satisfy. Where a key is unset, the run must keep "
-      "what the chosen design guarantees.",
+      "Requirements for the run. Keys that are not set default to the "
+      "guarantees of the selected design.",
       {Value<Maybe<ChoiceCodec<Consistency>>, &S::consistency>(
-           "consistency", "consistency of the whole history",
-           "\"linearizable\""),
+           "consistency", "required consistency model", "\"linearizable\""),
        Value<Maybe<Count64>, &S::lost_acks>(
-           "lost_acks", "acknowledged writes that may be lost", "0"),
+           "lost_acks", "max number of lost acknowledged writes", "0"),
        Value<FlagSetCodec<SessionGuarantees>, &S::sessions>(
-           "sessions", "session guarantees",
+           "sessions", "required session guarantees",
            "[\"read-your-writes\", \"monotonic-reads\"]"),
        Value<Maybe<ChoiceCodec<txn::Isolation>>, &S::isolation>(
            "isolation",
-           "required isolation level; unset: as "
-           "workload.levels.isolation says",
+           "required isolation level (default: workload.levels.isolation)",
            "\"serializable\""),
        Value<Maybe<DurationCodec>, &S::staleness>(
            "staleness", "max staleness of a read", "\"500ms\""),
        Value<Maybe<ViolationCodec>, &S::violation>(
            "violation",
-           "a violation that this run must show: exit 0 if it does, 1 "
-           "if not",
+           "expected violation; the exit code is 0 if it occurs and 1 "
+           "otherwise",
            "\"safety/lost-ack\""),
        Value<ViolationListCodec, &S::also>(
            "also",
@@ -335,14 +354,12 @@ const Table& ExpectTable() {
            "the run",
            "[\"safety/promise\"]"),
        Value<Maybe<DurationCodec>, &S::converges>(
-           "converges",
-           "time after the load within which all replicas must be equal",
+           "converges", "max time for replicas to converge after the load",
            "\"5s\""),
        Value<FlagCodec, &S::survives>(
            "survives",
-           "the cluster serves again after the faults; false: it may "
-           "stay unavailable if they exceeded what the design "
-           "withstands"),
+           "require the cluster to recover after the faults; if false, it may "
+           "stay unavailable after more faults than the design tolerates"),
        SubTable<&S::availability>("availability", AvailabilityTable),
        SubTable<&S::latency>("latency", LatencyTable),
        SubTable<&S::throughput>("throughput", ThroughputTable),
@@ -359,61 +376,73 @@ const Table& ExpectTable() {
 const Table& RegressionTable() {
   using S = RegressionSpec;
   static const Table kTable = Section<S>(
-      "A fixed bug that this file checks: it must not come back.",
-      {Value<ViolationCodec, &S::violation>("violation", "what it showed",
-                                            "\"safety/lost-ack\"")
+      "Marks the scenario as a regression test for a fixed bug.",
+      {Value<ViolationCodec, &S::violation>(
+           "violation", "violation that the bug caused", "\"safety/lost-ack\"")
            .Required(),
-       Value<TextCodec, &S::found>("found", "seed and commit",
+       Value<TextCodec, &S::found>("found",
+                                   "seed and commit at which the bug was found",
                                    "\"seed 0x5eed11, 1a2b3c4\""),
-       Value<TextCodec, &S::fixed_in>("fixed_in", "commit", "\"5d6e7f8\"")});
+       Value<TextCodec, &S::fixed_in>("fixed_in", "commit that fixed the bug",
+                                      "\"5d6e7f8\"")});
   return kTable;
 }
 
 const Table& MatrixTable() {
   using S = MatrixSpec;
   static const Table kTable = Section<S>(
-      "What `wringer compare` varies; nothing else reads it.",
-      {Value<AxesCodec, &S::axes>("axes", "keys and the values each takes",
+      "Settings that `wringer compare` varies. Other commands ignore this "
+      "table.",
+      {Value<AxesCodec, &S::axes>("axes",
+                                  "keys to vary, each with a list of values",
                                   "{ \"wal.sync\" = [\"every\", \"group\"] }"),
-       Value<Count64, &S::seeds>("seeds",
-                                 "seeds for each combination of values")
+       Value<Count64, &S::seeds>("seeds", "number of seeds per combination")
            .Between(1, 1'000'000),
        Value<BaselineCodec, &S::baseline>(
            "baseline", "the combination that the others are compared with",
            "{ \"wal.sync\" = \"group\" }"),
        Value<ConditionListCodec, &S::where>(
-           "where", "conditions that a design must meet, as `--where`",
+           "where", "conditions that a design must meet, as in `--where`",
            "[\"linearizable\", \"write_p99<10ms\"]"),
-       Value<TextListCodec, &S::best>(
-           "best", "measures that decide which design is best",
-           "[\"throughput\", \"write_p99\"]")});
+       Value<TextListCodec, &S::best>("best",
+                                      "metrics that determine the best design",
+                                      "[\"throughput\", \"write_p99\"]")});
   return kTable;
 }
 
 const Table& CapsuleTable() {
   using S = CapsuleSpec;
   static const Table kTable = Section<S>(
-      "The record of a failed run, which `wringer replay` checks. Written "
-      "by the tool; it does not change the run.",
-      {Value<Count32, &S::format>("format", "version of this table")
+      "The record of a failed run, which `wringer replay` verifies. Written by "
+      "Wringer; it does not affect the run.",
+      {Value<Count32, &S::format>("format", "capsule format version")
            .Between(1, 1)
            .Required(),
-       Value<TextCodec, &S::build>("build", "the build that ran it"),
-       Value<Maybe<Count64>, &S::faults>("faults",
-                                         "rows that faults.timeline had", "3"),
+       Value<TextCodec, &S::build>("build",
+                                   "Wringer build that produced the capsule"),
+       Value<Maybe<Count64>, &S::faults>(
+           "faults",
+           "number of faults.timeline entries when the capsule was written",
+           "3"),
        Value<Maybe<Count64>, &S::operations>(
-           "operations", "rows that workload.script had", "12"),
+           "operations",
+           "number of workload.script entries when the capsule was written",
+           "12"),
        Value<TextCodec, &S::digest>("digest", "digest of the whole run"),
        Value<Count64, &S::events>("events",
                                   "number of events in the whole run"),
-       Value<TextCodec, &S::violation>("violation", "what it showed",
+       Value<TextCodec, &S::violation>("violation", "violation that occurred",
                                        "\"safety/lost-ack\""),
-       Value<TextCodec, &S::fingerprint>("fingerprint", "the failure bucket"),
-       Value<TextCodec, &S::summary>("summary", "the failure in one line"),
-       Value<DurationCodec, &S::at>("at", "when it was seen; 0s: at the end"),
+       Value<TextCodec, &S::fingerprint>("fingerprint",
+                                         "fingerprint of the failure bucket"),
+       Value<TextCodec, &S::summary>("summary",
+                                     "one-line summary of the failure"),
+       Value<DurationCodec, &S::at>("at",
+                                    "time at which the failure was detected; "
+                                    "0s means the end of the run"),
        Value<TextListCodec, &S::checkpoints>(
            "checkpoints",
-           "the digest chain: event number, simulated ns, digest",
+           "intermediate digests: event number, simulated time in ns, digest",
            "[\"4096.1204500000.9f3c5b0271aae410\"]")});
   return kTable;
 }
@@ -422,19 +451,21 @@ const Table& CommonTable() {
   using S = Scenario;
   static const Table kTable = Section<S>(
       "Top-level keys.",
-      {Value<FormatCodec, &S::format>("format", "version of the format"),
+      {Value<FormatCodec, &S::format>("format", "file format version"),
        Value<Maybe<TextCodec>, &S::system>(
-           "system", "the system under test; unset: that of the program",
+           "system",
+           "system under test (default: the executable's default system)",
            "\"kv\""),
-       Value<TextCodec, &S::name>("name", "one line for reports",
+       Value<TextCodec, &S::name>("name", "one-line title for reports",
                                   "\"A leader loses power\"")
            .Required(),
        Value<BlockTextCodec, &S::about>("about",
-                                        "a description, of one or more lines"),
-       Value<TextListCodec, &S::tags>("tags", "words to select scenarios by",
+                                        "description; may span multiple lines"),
+       Value<TextListCodec, &S::tags>("tags", "tags for selecting scenarios",
                                       "[\"raft\", \"durability\"]"),
        Value<Maybe<SeedCodec>, &S::seed>(
-           "seed", "unset: a fresh one per run; --seed overrides it",
+           "seed",
+           "random seed; --seed overrides it (default: a new seed per run)",
            "\"0x2f9c41d7\""),
        Value<MutantListCodec, &S::mutants>("mutants", "planted bugs to enable",
                                            "[\"wal_ack_before_sync\"]"),

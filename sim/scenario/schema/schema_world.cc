@@ -18,12 +18,13 @@ void FinishLink(const DocValue& table, void* object, DiagnosticLog* log) {
                "write between = [\"zone:east\", \"zone:west\"]");
   } else if (link.between.empty() ? !one_way
                                   : !link.from.empty() || !link.to.empty()) {
-    log->Error(table.span, "a link needs either `between`, or `from` and `to`",
-               "write `between = [a, b]` for both ways, or `from = a, to = b`");
+    log->Error(
+        table.span, "a link needs either `between`, or `from` and `to`",
+        "write `between = [a, b]` for both directions, or `from = a, to = b`");
   }
   if (!link.latency && !link.loss && !link.duplicate && !link.reorder &&
       !link.bandwidth) {
-    log->Error(table.span, "this link changes nothing",
+    log->Error(table.span, "this link override has no effect",
                "add latency, loss, duplicate, reorder or bandwidth");
   }
 }
@@ -56,21 +57,25 @@ struct RegionsCodec {
 const Table& LinkTable() {
   using S = LinkSpec;
   static const Table kTable = InlineTable<S>(
-      "Overrides of single links; later entries take precedence.",
+      "Per-link overrides. Later entries take precedence.",
       {Value<TargetListCodec, &S::between>(
-           "between", "two targets: every pair across them, both ways",
+           "between",
+           "two targets; applies to all links between them, in both directions",
            "[\"zone:east\", \"zone:west\"]"),
-       Value<TargetListCodec, &S::from>("from", "one way: the senders",
-                                        "\"n5\""),
-       Value<TargetListCodec, &S::to>("to", "one way: the receivers", "\"n1\""),
-       Value<Maybe<DelayCodec>, &S::latency>("latency", "as above",
-                                             "\"28ms..34ms\""),
-       Value<Maybe<ShareCodec>, &S::loss>("loss", "as above", "\"1%\""),
-       Value<Maybe<ShareCodec>, &S::duplicate>("duplicate", "as above",
-                                               "\"1%\""),
-       Value<Maybe<ShareCodec>, &S::reorder>("reorder", "as above", "\"1%\""),
-       Value<Maybe<BandwidthCodec>, &S::bandwidth>("bandwidth", "as above",
-                                                   "\"10Mbit/s\"")},
+       Value<TargetListCodec, &S::from>(
+           "from", "senders, to override only one direction", "\"n5\""),
+       Value<TargetListCodec, &S::to>(
+           "to", "receivers, to override only one direction", "\"n1\""),
+       Value<Maybe<DelayCodec>, &S::latency>(
+           "latency", "overrides network.latency", "\"28ms..34ms\""),
+       Value<Maybe<ShareCodec>, &S::loss>("loss", "overrides network.loss",
+                                          "\"1%\""),
+       Value<Maybe<ShareCodec>, &S::duplicate>(
+           "duplicate", "overrides network.duplicate", "\"1%\""),
+       Value<Maybe<ShareCodec>, &S::reorder>(
+           "reorder", "overrides network.reorder", "\"1%\""),
+       Value<Maybe<BandwidthCodec>, &S::bandwidth>(
+           "bandwidth", "overrides network.bandwidth", "\"10Mbit/s\"")},
       FinishLink);
   return kTable;
 }
@@ -79,13 +84,13 @@ const Table& LinkTable() {
 
 const Table& ClusterTable() {
   using S = ClusterSpec;
-  static const Table kTable =
-      Section<S>("The nodes, n1 to nN.",
-                 {Value<Count32, &S::nodes>("nodes", "how many: n1 .. nN", "5")
-                      .Between(1, 999),
-                  Value<ZonesCodec, &S::zones>(
-                      "zones", "groups of nodes, for links and faults",
-                      "{ east = [\"n1\", \"n2\"], west = [\"n3\"] }")});
+  static const Table kTable = Section<S>(
+      "The nodes, n1 to nN.",
+      {Value<Count32, &S::nodes>("nodes", "number of nodes", "5")
+           .Between(1, 999),
+       Value<ZonesCodec, &S::zones>(
+           "zones", "named groups of nodes, for use in links and faults",
+           "{ east = [\"n1\", \"n2\"], west = [\"n3\"] }")});
   return kTable;
 }
 
@@ -93,35 +98,35 @@ const Table& NetworkTable() {
   using S = NetworkSpec;
   using Q = LinkQuality;
   static const Table kTable = Section<S>(
-      "The message bus. `profile` sets every value below it; explicit keys "
-      "override it.",
+      "The simulated network. `profile` sets the defaults, and explicit keys "
+      "override them.",
       {Whole<NetworkProfileCodec>("profile", "preset for the values below"),
        Whole<RegionsCodec>("regions",
-                           "where nodes and clients are, in turn: three "
-                           "regions, with published delays between them",
+                           "assign nodes and clients round-robin to three "
+                           "regions, with published inter-region latencies",
                            "\"three-continents\""),
        Value<ChoiceCodec<MessageOrder>, &S::order>(
-           "order", "whether messages on one link may overtake each other"),
+           "order", "message ordering on each link"),
        Value<DelayCodec, &S::quality, &Q::latency>(
-           "latency", "time on the wire: uniform, plus an exponential tail",
+           "latency",
+           "one-way latency: a uniform range plus an exponential tail",
            "\"1ms..3ms + exp 500us\""),
-       Value<ShareCodec, &S::quality, &Q::loss>("loss", "messages lost"),
+       Value<ShareCodec, &S::quality, &Q::loss>(
+           "loss", "percentage of messages dropped"),
        Value<ShareCodec, &S::quality, &Q::duplicate>(
-           "duplicate", "messages that arrive twice"),
+           "duplicate", "percentage of messages duplicated"),
        Value<ShareCodec, &S::quality, &Q::reorder>(
-           "reorder", "messages that are reordered (order = \"any\")"),
-       Value<DurationCodec, &S::quality, &Q::reorder_by>("reorder_by",
-                                                         "longest detour"),
+           "reorder",
+           "percentage of messages reordered; requires order = \"any\""),
+       Value<DurationCodec, &S::quality, &Q::reorder_by>(
+           "reorder_by", "max additional delay of a reordered message"),
        Value<BandwidthCodec, &S::quality, &Q::bandwidth>(
-           "bandwidth", "of each directed link", "\"1Gbit/s\""),
+           "bandwidth", "bandwidth per link and direction", "\"1Gbit/s\""),
        Value<Maybe<BandwidthCodec>, &S::port>(
-           "port",
-           "what a node can send in a second, to all others together; "
-           "unset: unlimited",
+           "port", "total outgoing bandwidth per node (default: unlimited)",
            "\"1Gbit/s\""),
-       Rows<&S::links>(
-           "links", LinkTable,
-           "overrides of single links; later ones take precedence")});
+       Rows<&S::links>("links", LinkTable,
+                       "per-link overrides; later entries take precedence")});
   return kTable;
 }
 
@@ -131,41 +136,43 @@ const Table& DiskTable() {
       .about = "The disk of every node.",
       .fields =
           {
-              Value<ChoiceCodec<DiskDevice>, &S::device>("device",
-                                                         "service times"),
+              Value<ChoiceCodec<DiskDevice>, &S::device>(
+                  "device", "device model, which determines I/O latency"),
               Value<Maybe<DurationRangeCodec>, &S::flush>(
                   "flush",
-                  "how long the device takes to make its cache durable; unset: "
-                  "as `device` says",
+                  "time to flush the device's write cache (default: depends on "
+                  "`device`)",
                   "\"3ms..5ms\"")
                   .Between(0, 60 * kSecond),
               Value<ChoiceCodec<FileSystemProfile>, &S::file_system>(
                   "file_system",
-                  "which unsynced changes may survive a power loss"),
+                  "file system model, which determines which unsynced changes "
+                  "may survive a power loss"),
               Value<SizeCodec, &S::capacity>("capacity", "size of the disk")
                   .Between(1 << 20, std::int64_t{1} << 42),
               Value<SizeCodec, &S::sector>("sector",
-                                           "logical sector: 512B or 4KiB")
+                                           "logical sector size: 512B or 4KiB")
                   .Between(512, 4096),
               Value<SizeCodec, &S::torn_writes>(
                   "torn_writes",
-                  "unit in which a power loss can lose parts of a write; 0B: "
-                  "never")
+                  "granularity of torn writes on power loss; 0B disables torn "
+                  "writes")
                   .Between(0, 4096),
               Value<ShareCodec, &S::torn_garbage>(
                   "torn_garbage",
-                  "sectors being written at a power loss that become garbage",
+                  "percentage of in-flight sectors that a power loss fills "
+                  "with garbage",
                   "\"10%\""),
               Value<FlagCodec, &S::neighbour_damage>(
                   "neighbour_damage",
-                  "a power loss during a write may also corrupt adjacent "
-                  "bytes, in the same physical sector",
+                  "let a power loss during a write corrupt adjacent bytes in "
+                  "the same physical sector",
                   "true"),
               Value<ChoiceCodec<AfterFsyncError>, &S::after_fsync_error>(
                   "after_fsync_error",
-                  "what happens to pages whose sync failed"),
+                  "state of dirty pages after a failed sync"),
               Value<SizeCodec, &S::page_cache>("page_cache",
-                                               "memory for file pages")
+                                               "size of the page cache")
                   .Between(64 * 1024, std::int64_t{1} << 40),
           },
       .defaults = DefaultOf<S>,
@@ -173,20 +180,21 @@ const Table& DiskTable() {
         const auto& disk = *static_cast<const DiskSpec*>(object);
         if (disk.sector != 512 && disk.sector != 4096) {
           log->Error(Locate(table, "sector").span,
-                     "a sector is 512 bytes or 4 KiB",
+                     "`sector` must be 512 bytes or 4 KiB",
                      "write \"512B\" or \"4KiB\"");
         }
         if (disk.torn_writes % 512 != 0) {
-          log->Error(Locate(table, "torn_writes").span,
-                     "writes tear at multiples of 512 bytes",
-                     "write \"512B\", \"4KiB\", or \"0B\" for never");
+          log->Error(
+              Locate(table, "torn_writes").span,
+              "`torn_writes` must be a multiple of 512 bytes",
+              "write \"512B\", \"4KiB\", or \"0B\" to disable torn writes");
         }
         const bool ruins = disk.torn_garbage > 0 || disk.neighbour_damage;
         if (disk.torn_writes == 0 && ruins) {
           log->Error(
               Locate(table, "torn_writes").span,
-              "a disk that writes everything whole corrupts no sector",
-              "leave out torn_garbage and neighbour_damage, or torn_writes");
+              "`torn_garbage` and `neighbour_damage` require torn writes",
+              "remove those keys, or remove `torn_writes`");
         }
       }};
   return kTable;
@@ -195,28 +203,29 @@ const Table& DiskTable() {
 const Table& ClocksTable() {
   using S = ClockSpec;
   constexpr std::int64_t kDay = std::int64_t{86'400} * kSecond;
-  static const Table kTable =
-      Section<S>("The nodes' clocks; values are chosen once per node.",
-                 {Value<DurationRangeCodec, &S::offset>(
-                      "offset", "of the wall clock", "\"-5ms..5ms\"")
-                      .Between(-kDay, kDay),
-                  Value<RateErrorRangeCodec, &S::drift>(
-                      "drift", "rate error of both clocks", "\"-80ppm..80ppm\"")
-                      .Between(-500'000, 500'000)});
+  static const Table kTable = Section<S>(
+      "Clock skew and drift. Values are chosen at random, once per node.",
+      {Value<DurationRangeCodec, &S::offset>(
+           "offset", "offset of the wall clock", "\"-5ms..5ms\"")
+           .Between(-kDay, kDay),
+       Value<RateErrorRangeCodec, &S::drift>(
+           "drift", "drift rate of the wall clock and the monotonic clock",
+           "\"-80ppm..80ppm\"")
+           .Between(-500'000, 500'000)});
   return kTable;
 }
 
 const Table& CpuTable() {
   using S = CpuSpec;
   static const Table kTable = Section<S>(
-      "CPU time of a node's work. Every node has one core.",
+      "Simulated CPU costs. Each node has one core.",
       {Value<DurationCodec, &S::message>("message",
-                                         "per message sent or handled")
+                                         "CPU time per message sent or handled")
            .Between(0, kSecond),
-       Value<DurationCodec, &S::apply>("apply", "per command executed")
+       Value<DurationCodec, &S::apply>("apply", "CPU time per command applied")
            .Between(0, kSecond),
-       Value<DurationCodec, &S::kib>("kib",
-                                     "per KiB encoded, decoded or checksummed")
+       Value<DurationCodec, &S::kib>(
+           "kib", "CPU time per KiB encoded, decoded or checksummed")
            .Between(0, kSecond)});
   return kTable;
 }

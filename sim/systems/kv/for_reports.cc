@@ -14,16 +14,17 @@ std::string WalWords(const WalOptions& wal) {
   using reports::DurationText;
   switch (wal.sync) {
     case SyncPolicy::kEvery:
-      return "wal synced every record";
+      return "WAL sync per record";
     case SyncPolicy::kGroup:
-      return wal.gather ? "wal group"
-                        : absl::StrCat("wal group ", DurationText(wal.delay));
+      return wal.gather ? "WAL group commit"
+                        : absl::StrCat("WAL group commit (",
+                                       DurationText(wal.delay), ")");
     case SyncPolicy::kInterval:
-      return absl::StrCat("wal synced every ", DurationText(wal.delay));
+      return absl::StrCat("WAL sync every ", DurationText(wal.delay));
     case SyncPolicy::kNone:
       break;
   }
-  return "wal never synced";
+  return "WAL never synced";
 }
 
 struct Choice {
@@ -39,24 +40,24 @@ const std::vector<Choice>& Choices() {
        "Acknowledge a write only when every replica has it."},
       {"primary_backup",
        {"replication.primary_backup.visible=after-ack"},
-       "Show a write to readers only when it is acknowledged."},
+       "Make a write visible only after it is acknowledged."},
       {"quorum",
        {"replication.quorum.sloppy=false"},
        "Store a write only on the nodes that own its key."},
       {"quorum",
        {"replication.quorum.versions=abd", "workload.levels.read=strong"},
-       "Store what a read finds at a majority before the client gets it."},
+       "Write each read result back to a majority before returning it."},
       {nullptr, {"wal.sync=group"}, "Sync a write before it is acknowledged."},
       {nullptr,
        {"workload.levels.read=strong"},
-       "Let a node prove that it leads before it answers a read."},
+       "Confirm leadership before serving a read."},
       {nullptr,
        {"workload.levels.isolation=snapshot"},
-       "Let a transaction read all keys as of one moment."},
+       "Read all keys of a transaction from one snapshot."},
       {nullptr,
        {"workload.levels.isolation=serializable"},
-       "Restart a transaction if what it read has changed."},
-      {nullptr, {"replication.model=raft"}, "Let a majority decide (Raft)."}};
+       "Restart a transaction if a key that it read has changed."},
+      {nullptr, {"replication.model=raft"}, "Use majority consensus (Raft)."}};
   return *choices;
 }
 

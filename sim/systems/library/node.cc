@@ -20,7 +20,7 @@ void Claim(NodeHost* host, Slice key, bool by_transaction) {
   const auto use = host->key_is_of_transactions.emplace(key, by_transaction);
   if (use.first->second == by_transaction) return;
   throw std::logic_error(absl::StrCat(
-      "the key ", key, " is used by a transaction and by an operation"));
+      "the key ", key, " is used both inside and outside transactions"));
 }
 
 }  // namespace
@@ -77,7 +77,8 @@ Operation::~Operation() {
 NodeId Operation::End(bool fits) {
   if (ended_) throw std::logic_error("an operation was ended twice");
   if (!fits) {
-    throw std::logic_error("end a get by Read(), and a put by Written()");
+    throw std::logic_error(
+        "a get must end with Read(), and a put with Written()");
   }
   ended_ = true;
   return node_->last_sender_;

@@ -39,7 +39,7 @@ class RealHost final : public NodeHost {
   void OnCheck(Rule rule, Slice name, bool condition, NodeId node,
                Slice detail) override {
     if (condition || rule == Rule::kSometimes) return;
-    OnLog(node, absl::StrCat("broke \"", name, "\" ", detail));
+    OnLog(node, absl::StrCat("violated \"", name, "\" ", detail));
     loop_->Stop();
   }
   CallRecorder* recorder() override { return nullptr; }
@@ -70,11 +70,12 @@ int Serve(const Simulation::Parts& parts, std::vector<std::string> words) {
   const NodeId self = words.empty() ? kNoNode : ParseNodeName(words[0]);
   if (!IsReplica(self) || words.size() < 2 + std::size_t{self.value()}) {
     return cli::Complain(
-        "serve needs a server, its directory and the addresses", kServeUsage);
+        "serve requires a node name, a data directory and the server addresses",
+        kServeUsage);
   }
   if (with_client && !parts.client) {
-    return cli::Complain("--client needs a body from Clients()",
-                         "leave --client out");
+    return cli::Complain("--client requires a client defined with Clients()",
+                         "omit --client");
   }
   posix::WorldOptions options{.folder = words[1], .network = {.self = self}};
   posix::NetworkOptions& network = options.network;
@@ -86,8 +87,10 @@ int Serve(const Simulation::Parts& parts, std::vector<std::string> words) {
   for (std::uint32_t i = 2; i < words.size(); ++i) {
     if (network.secret.empty() && !absl::StartsWith(words[i], "127.")) {
       return cli::Complain(
-          absl::StrCat("anybody could send messages to ", words[i]),
-          "set WRINGER_SECRET to the same text for all servers");
+          absl::StrCat(
+              "WRINGER_SECRET is required for the non-loopback address ",
+              words[i]),
+          "set WRINGER_SECRET to the same value on all servers");
     }
     servers.push_back(NodeId(i - 1));
     (servers.back() == self ? network.listen : network.peers[servers.back()]) =

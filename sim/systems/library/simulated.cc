@@ -76,7 +76,7 @@ class LibraryDeployment final : public BlackBox,
         generated_.AwaitFirstRequest([] { return false; });
     if (first.ok() || loop().over()) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(
-        "the first request has not succeeded within 60 simulated seconds: ",
+        "the first request did not succeed within 60 simulated seconds: ",
         first.message()));
   }
   void RunFinalChecks() override {
@@ -167,7 +167,8 @@ void CheckCalls(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     }
     diagnostics->Error(
         absl::StrCat("faults.timeline.", i, ".when.call"),
-        absl::StrCat("C++ code does not make the call \"", trigger.text, "\""),
+        absl::StrCat("the C++ library does not support the syscall \"",
+                     trigger.text, "\""),
         "use one of " + absl::StrJoin(kDiskCalls, ", "));
   }
 }

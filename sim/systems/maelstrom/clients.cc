@@ -160,10 +160,11 @@ class ExerciseClients::Process final : public Client {
     if (reports::WasServed(all_.history_, call)) return absl::OkStatus();
     ++turn_;
     const bool responded = !call.response.empty();
-    const std::string error =
-        absl::StrCat(NodeName(node), " answered `",
-                     TextMember(reports::RequestOf(call), "type"), "` with ",
-                     responded ? reports::Excerpt(call.response) : "nothing");
+    const std::string error = absl::StrCat(
+        NodeName(node), responded ? " responded to `" : " did not respond to `",
+        TextMember(reports::RequestOf(call), "type"),
+        responded ? "` with " : "`",
+        responded ? reports::Excerpt(call.response) : "");
     // The history has the exact outcome. Here, any error is a refusal.
     return responded ? NoEffect(error) : UnknownEffect(error);
   }
@@ -356,7 +357,7 @@ std::string ExerciseClients::OnResponse(NodeId id,
   Session& client = sessions_[id];
   const auto answered = IntegerMember(body, "in_reply_to");
   if (!answered || *answered < 1 || *answered > client.last_msg_id) {
-    return "\"in_reply_to\" must be the msg_id of a request of this client";
+    return "\"in_reply_to\" must be the msg_id of a request from this client";
   }
   if (*answered != client.last_msg_id || !client.pending) return "";
   const std::size_t index = *client.pending;

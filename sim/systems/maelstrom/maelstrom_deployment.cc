@@ -246,7 +246,8 @@ void ExerciseDeployment::Transmit(NodeId from, NodeId to, MessageIndex event,
   }
   if (storm_) {
     Assert({Rule::kAlways, false, "the nodes do not flood each other",
-            DescribeStorm(log_.messages, storm_watch_.messages())},
+            DescribeStorm(log_.messages, storm_watch_.messages()),
+            "message storm"},
            IsClient(from) ? to : from);
     return workload_.Stop();
   }
@@ -296,7 +297,8 @@ void ExerciseDeployment::CountServiceRequest(NodeId node,
   Assert({Rule::kAlways, false, "the nodes keep the data themselves",
           absl::StrCat("it sent `", Excerpt(type), "` to ", request.dest,
                        ", but this exercise allows ", Counted(*limit, "write"),
-                       " to services")},
+                       " to services"),
+          "too many writes to services"},
          node);
 }
 
@@ -442,7 +444,7 @@ void ExerciseDeployment::AwaitInit() {
   world().Cancel(alarm);
   if (SilentServer() == nullptr || loop().over()) return;
   ReportError({*SilentServer()->unanswered, /*silent=*/true, "",
-               "did not answer for 10 s"});
+               "did not respond within 10 s"});
 }
 
 absl::Status ExerciseDeployment::Boot() {

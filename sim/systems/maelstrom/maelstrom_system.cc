@@ -21,12 +21,12 @@ namespace wringer::settings {
 template <>
 const EnumNames& NamesOf<sim::maelstrom::Workload>() {
   static constexpr EnumName kNames[] = {
-      {"echo", "a payload comes back"},
-      {"unique-ids", "no id is made twice"},
+      {"echo", "nodes echo each payload"},
+      {"unique-ids", "nodes generate unique IDs"},
       {"broadcast", "every node gets every value"},
-      {"g-set", "a set that only grows"},
-      {"g-counter", "a counter that only grows"},
-      {"pn-counter", "a counter that grows and shrinks"},
+      {"g-set", "a grow-only set"},
+      {"g-counter", "a grow-only counter"},
+      {"pn-counter", "a counter with increments and decrements"},
       {"kafka", "logs with offsets"},
       {"lin-kv", "linearizable registers"},
       {"txn-rw-register", "transactions of reads and writes"},
@@ -39,7 +39,7 @@ template <>
 const EnumNames& NamesOf<sim::maelstrom::Topology>() {
   static constexpr EnumName kNames[] = {
       {"grid", "up to four neighbours"}, {"line", "up to two neighbours"},
-      {"total", "all are neighbours"},   {"tree2", "a binary tree"},
+      {"total", "fully connected"},      {"tree2", "a binary tree"},
       {"tree3", "three children each"},  {"tree4", "four children each"}};
   static constexpr EnumNames kAll{"topology", kNames};
   return kAll;
@@ -54,7 +54,7 @@ const Table& ExerciseTable() {
   using S = Exercise;
   static const Table kTable = Section<S>(
       "The program and its workload.",
-      {Value<BlockTextCodec, &S::run>("run", "shell command at every start")
+      {Value<BlockTextCodec, &S::run>("run", "shell command that starts a node")
            .Required(),
        Value<Maybe<StringListCodec>, &S::environment>(
            "environment", "NAME=value", "[\"DEBUG=1\"]"),
@@ -64,13 +64,15 @@ const Table& ExerciseTable() {
        Value<ChoiceCodec<Workload>, &S::workload>("workload", "the workload")
            .Required(),
        Value<Maybe<Count32>, &S::first_node>(
-           "first_node", "nodes count from n0 or n1; unset: 1", "0")
+           "first_node",
+           "number of the first node: 0 for n0, 1 for n1; unset: 1", "0")
            .Between(0, 1),
        Value<DurationCodec, &S::gap>(
            "gap", "mean time between two requests; 0s: no requests")
            .Between(0, 3600 * kSecond),
        Value<ChoiceCodec<Topology>, &S::topology>(
-           "topology", "broadcast: the neighbours that are proposed"),
+           "topology",
+           "broadcast: the topology that is suggested to the nodes"),
        Value<Count32, &S::max_txn_length>("max_txn_length",
                                           "max operations per transaction")
            .Between(1, 100),
@@ -79,7 +81,8 @@ const Table& ExerciseTable() {
            "approximate number of writes before a list or log is replaced")
            .Between(1, 1'000'000),
        Value<Maybe<TextCodec>, &S::consistency>(
-           "consistency", "levels of transactions; unset: strict-serializable",
+           "consistency",
+           "isolation levels to check; unset: strict-serializable",
            "\"read-committed\""),
        Value<Maybe<DurationCodec>, &S::recovery>(
            "recovery",
@@ -87,7 +90,8 @@ const Table& ExerciseTable() {
            "\"2s\"")
            .Between(0, 3600 * kSecond),
        Value<Maybe<ShareCodec>, &S::availability>(
-           "availability", "requests that must be served", "\"100%\""),
+           "availability", "fraction of requests that must succeed",
+           "\"100%\""),
        Value<Maybe<Count32>, &S::messages_per_op>(
            "messages_per_op",
            "max messages between nodes and services, per operation", "30"),
@@ -105,7 +109,8 @@ const Table& RequestRowTable() {
     Table table = Only(WorkloadTable().Find("script")->table(),
                        {"id", "client", "at", "do", "key"});
     table.fields.push_back(Value<Count64, &ScriptedOp::value>(
-        "value", "gives the delta of an add, or the steps of a transaction"));
+        "value",
+        "determines the delta of an add, or the steps of a transaction"));
     return table;
   }();
   return kTable;
@@ -145,18 +150,18 @@ void CheckExercise(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   const Exercise& exercise = ExerciseOf(scenario);
   if (exercise.run.empty()) {
     return diagnostics->Error(
-        "system", "no program is named",
+        "system", "no program specified",
         "add [maelstrom] with run = \"COMMAND\" and workload = \"echo\"");
   }
   if (exercise.consistency && !HasTransactions(exercise.workload)) {
     diagnostics->Error("maelstrom.consistency",
-                       "only transactions have levels to choose from",
-                       "leave it out");
+                       "consistency requires a transactional workload",
+                       "remove this key");
   } else if (exercise.consistency &&
              (exercise.consistency->empty() ||
               !reports::ParseIsolation(*exercise.consistency))) {
     diagnostics->Error(
-        "maelstrom.consistency", "a level is unknown",
+        "maelstrom.consistency", "unknown isolation level",
         "known: read-uncommitted, read-committed, read-atomic, causal, "
         "snapshot-isolation, repeatable-read, serializable, "
         "strong-session-serializable, strict-serializable");
@@ -164,15 +169,15 @@ void CheckExercise(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   if ((exercise.median_latency || exercise.max_latency) &&
       !IsSet(exercise.workload)) {
     diagnostics->Error("maelstrom",
-                       "only broadcast and g-set have a stable latency",
-                       "leave out the limits of latency");
+                       "latency limits require the broadcast or g-set workload",
+                       "remove the latency limits");
   }
   if (exercise.gap > 0 && exercise.gap < 10 * kMicrosecond) {
     diagnostics->Error("maelstrom.gap", "the rate is too high",
                        "use at least 10us");
   }
   if (scenario.workload.clients == 0) {
-    diagnostics->Error("workload.clients", "a workload needs a client",
+    diagnostics->Error("workload.clients", "a workload requires a client",
                        "use at least one");
   }
 }
@@ -186,16 +191,16 @@ void CheckRequests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     if (!absl::c_linear_search(KindsOf(workload), op.kind)) {
       diagnostics->Error(
           path + ".do",
-          absl::StrCat(NameOf(workload), " has no such operation"),
+          absl::StrCat(NameOf(workload), " does not support this operation"),
           "see docs/how-to/maelstrom.md");
     }
     if (op.client > scenario.workload.clients) {
-      diagnostics->Error(path + ".client", "there is no such client",
+      diagnostics->Error(path + ".client", "unknown client",
                          "raise workload.clients");
     }
     if (!ids.insert(op.id).second) {
-      diagnostics->Error(path + ".id", "another operation has this id",
-                         "give each operation its own");
+      diagnostics->Error(path + ".id", "duplicate operation id",
+                         "give each operation a unique id");
     }
   }
 }

@@ -30,7 +30,7 @@ absl::StatusOr<std::string> MountPoint(const image::Image& image, Slice path) {
   for (const Slice own :
        {"/proc", "/sys", "/dev", "/files", "/.wringer", "/.host"}) {
     if (!resolved.empty() && !guest::IsAtOrUnder(resolved, own)) continue;
-    return GroupError(absl::StrCat("nothing can be mounted at \"", path, "\""),
+    return GroupError(absl::StrCat("invalid mount point \"", path, "\""),
                       "choose another directory");
   }
   return resolved;
@@ -75,7 +75,7 @@ absl::StatusOr<std::vector<guest::BindMount>> MountsOf(
     if (!std::filesystem::is_directory(real, error) &&
         !std::filesystem::is_regular_file(real, error)) {
       return GroupError(
-          absl::StrCat("there is no file or directory ", real),
+          absl::StrCat("file or directory not found: ", real),
           "correct `mounts`; paths are relative to the current directory");
     }
   }

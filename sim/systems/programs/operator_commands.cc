@@ -137,7 +137,7 @@ void OperatorCommands::Launch(Command* command) {
                                  {kReportsPlaceholder, command->reports}}));
   command->state = id.ok() ? State::kRunning : State::kFailed;
   command->id = id.value_or(guest::CommandId{});
-  command->result = id.ok() ? "it has not ended" : id.status().ToString();
+  command->result = id.ok() ? "still running" : id.status().ToString();
 }
 
 void OperatorCommands::Succeed(Command* command) {
@@ -149,7 +149,7 @@ void OperatorCommands::Succeed(Command* command) {
   command->result = absl::StrCat(
       "succeeded on ", NodeName(command->node), " at ",
       reports::MomentText(run_.world().scenario_now()),
-      command->starts > 1 ? absl::StrCat(", in attempt ", command->starts)
+      command->starts > 1 ? absl::StrCat(", on attempt ", command->starts)
                           : "");
   if (phase != CommandTime::Phase::kLoad) Begin(phase);
 }
@@ -169,8 +169,7 @@ void OperatorCommands::TimeOut(Command* command) {
       settings::FormatQuantity(*spec.timeout, settings::Dimension::kDuration);
   if (command->state == State::kRunning) {
     guests_.KillCommand(command->node, std::exchange(command->id, {}));
-    command->result =
-        absl::StrCat("it did not end within its timeout of ", limit);
+    command->result = absl::StrCat("timed out after ", limit);
   }
   run_.Log(command->node, absl::StrCat(kOwnLinePrefix, "\"", spec.name,
                                        "\" timed out after ", limit));
@@ -232,10 +231,11 @@ void OperatorCommands::OnExit(const guest::CommandExit& exit,
   const bool succeeded = exit.code == 0 && tests.ok() && passed;
   if (!succeeded) {
     const std::string said = found->output.LastLine();
-    found->result = exit.code == 0 && !tests.ok()
-                        ? std::string(tests.status().message())
-                        : absl::StrCat("exit code ", exit.code,
-                                       said.empty() ? "" : " after: ", said);
+    found->result =
+        exit.code == 0 && !tests.ok()
+            ? std::string(tests.status().message())
+            : absl::StrCat("exit code ", exit.code,
+                           said.empty() ? "" : " after printing: ", said);
     if (!passed) {
       const JUnitTest& test = *absl::c_find_if(
           reported, [](const JUnitTest& one) { return !one.passed; });
@@ -266,7 +266,7 @@ void OperatorCommands::OnNodeStopped(NodeId node) {
 }
 
 void OperatorCommands::Interrupt(Command* command) {
-  command->result = "a fault has killed it";
+  command->result = "killed by a fault";
   if (IsRandom(*command->spec)) return ScheduleAtRandom(command);
   command->interrupted = true;
   Schedule(command, kLookForNodeEvery);
@@ -278,7 +278,7 @@ std::string OperatorCommands::FirstProblem(CommandTime::Phase phase) const {
       continue;
     }
     return absl::StrCat("the command \"", command.spec->name,
-                        "\" has not succeeded: ", command.result,
+                        "\" did not succeed: ", command.result,
                         command.output.Tail());
   }
   return "";

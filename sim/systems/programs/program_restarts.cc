@@ -33,7 +33,8 @@ bool ProgramRestarts::OnExit(const guest::CommandExit& exit,
   program.failed = exit.code != 0;
   program.last_exit =
       program.failed && !last_words.empty()
-          ? absl::StrCat(how, " after: ", reports::PrintableText(last_words))
+          ? absl::StrCat(
+                how, " after printing: ", reports::PrintableText(last_words))
           : how;
   const bool was_stable = exit.at - program.restarted_at >= kStableUptime;
   if (was_stable || !program.failed) program.failures_without_fault = 0;
@@ -108,11 +109,11 @@ bool ProgramRestarts::AwaitStablePrograms() const {
 std::map<NodeId, std::string> ProgramRestarts::Summaries() const {
   std::map<NodeId, std::string> summaries;
   for (const auto& [node, program] : programs_) {
-    summaries[node] = absl::StrCat("the program of ", NodeName(node),
-                                   " exited ", Counted(program.exits, "time"),
-                                   program.in_crash_loop
-                                       ? ", and was given up as a crash loop"
-                                       : "; last it " + program.last_exit);
+    summaries[node] = absl::StrCat(
+        "the program on ", NodeName(node), " exited ",
+        Counted(program.exits, "time"),
+        program.in_crash_loop ? " in a crash loop, and was not restarted again"
+                              : "; most recently it " + program.last_exit);
   }
   return summaries;
 }

@@ -33,7 +33,7 @@ class ProgramRestarts {
   // will be restarted.
   bool OnExit(const guest::CommandExit& exit, const std::string& last_words);
   // If the node's program has failed and waits for its restart, returns how:
-  // "exited with code 1 after: ...". Otherwise returns "".
+  // "exited with code 1 after printing: ...". Otherwise returns "".
   std::string PendingFailure(NodeId node) const;
 
   // Runs the world until each program that has failed since the last fault has
@@ -48,7 +48,7 @@ class ProgramRestarts {
     Nanos restarted_at = 0;
     Nanos delay = 0;
     bool failed = false;      // the latest exit had a code other than 0
-    std::string last_exit{};  // "exited with code 1 after: ..."
+    std::string last_exit{};  // "exited with code 1 after printing: ..."
     std::uint64_t exits = 0;
     // The failures since the number of fault changes reached `fault_changes`.
     int failures_without_fault = 0;

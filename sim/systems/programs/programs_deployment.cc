@@ -254,14 +254,13 @@ bool ProgramsDeployment::AwaitStep(absl::FunctionRef<bool()> done,
 std::string ProgramsDeployment::WhyNotStarted(NodeId node) const {
   const ReadySpec& ready = group(node).ready;
   if (RoleOf(group(node)) == NodeRole::kJob) {
-    return finished_jobs_.contains(node) ? "" : "has not exited with code 0";
+    return finished_jobs_.contains(node) ? "" : "did not exit with code 0";
   }
   if (!HasSaidReady(node)) {
-    return absl::StrCat("has not printed \"", ready.says, "\" (ready.says)");
+    return absl::StrCat("did not print \"", ready.says, "\" (ready.says)");
   }
   if (ready.port != 0 && !IsListening(node, ready.port)) {
-    return absl::StrCat("has not listened on port ", ready.port,
-                        " (ready.port)");
+    return absl::StrCat("did not listen on port ", ready.port, " (ready.port)");
   }
   return health_->WhyUnhealthy(node);
 }
@@ -290,7 +289,7 @@ std::string ProgramsDeployment::StartGroups() {
               ? ""
               : AdviceAboutPort(guests(), node, port, "ready.port");
       return absl::StrCat(name, " ", WhyNotStarted(node), kStepLimitText,
-                          ". Its last lines:", output(node).Tail(),
+                          ". Last output:", output(node).Tail(),
                           guests().ExplainFailedStart(node, advice));
     }
   }
@@ -301,13 +300,13 @@ std::string ProgramsDeployment::AwaitFirstWrite() {
   const absl::Status first =
       workload_.AwaitFirstRequest([this] { return StartFailed(); });
   if (first.ok()) return "";
-  std::string text = absl::StrCat("the first write has not succeeded",
+  std::string text = absl::StrCat("the first write did not succeed",
                                   kStepLimitText, ": ", first.message());
   const NodeId client = Clients().front();
   std::vector<NodeId> shown = {ServersOf(client).front()};
   if (clients_are_guests()) shown.push_back(client);
   for (const NodeId node : shown) {
-    absl::StrAppend(&text, "\n  The last lines of ", NodeName(node), ":",
+    absl::StrAppend(&text, "\n  Last output of ", NodeName(node), ":",
                     output(node).Tail());
   }
   const NodeId server = shown.front();
@@ -331,10 +330,11 @@ absl::Status ProgramsDeployment::Boot() {
   }
   if (problem.empty()) problem = AwaitFirstWrite();
   if (const std::optional<Halt>& exit = last_exit()) {
-    const std::string why = exit->why.substr(0, exit->why.find(" after: "));
+    const std::string why =
+        exit->why.substr(0, exit->why.find(" after printing: "));
     const Slice advice = why.ends_with(" code 0") ? kForegroundAdvice : "";
     problem = absl::StrCat(NodeName(exit->node), " did not start: ", why,
-                           ". Its last lines:", output(exit->node).Tail(),
+                           ". Last output:", output(exit->node).Tail(),
                            guests().ExplainFailedStart(exit->node, advice));
   }
   if (!problem.empty() && !loop().over()) {
@@ -384,7 +384,7 @@ std::optional<std::string> ProgramsDeployment::WhyNotReady(NodeId node) const {
       port != service_ports_.end()) {
     return IsListening(node, port->second)
                ? ""
-               : absl::StrCat("does not listen on port ", port->second);
+               : absl::StrCat("is not listening on port ", port->second);
   }
   if (!group(node).ready.command.empty()) return "";
   const std::string& says = group(node).ready.says;
@@ -629,7 +629,7 @@ absl::Status ProgramsDeployment::Report() {
     guest_result().remarks.emplace_back(
         "short load",
         absl::StrCat("the last command ended at ", reports::MomentText(*end),
-                     ", but faults strike until run.length"));
+                     ", but faults continue until run.length"));
     caveats.push_back("the commands ended in the first half of run.length");
   }
   for (auto& [node, summary] : restarts_->Summaries()) {

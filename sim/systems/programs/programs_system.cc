@@ -15,9 +15,6 @@
 namespace wringer::sim {
 namespace {
 
-// Real programs need more real time than our own database.
-constexpr Nanos kWallLimit = 1200 * kSecond;
-
 class ProgramsSystem final : public GuestSystem, public NamesNodes {
  public:
   Slice name() const override { return "programs"; }
@@ -33,7 +30,7 @@ class ProgramsSystem final : public GuestSystem, public NamesNodes {
       scenario->workload.clients = 0;
     }
     if (!IsWritten(document, "run.limits.wall")) {
-      scenario->run.limits.wall = kWallLimit;
+      scenario->run.limits.wall = kProgramsWallLimit;
     }
   }
 
@@ -139,7 +136,7 @@ class ProgramsSystem final : public GuestSystem, public NamesNodes {
       if (!image.ok() || (*image)->digest == group.image_digest) continue;
       changes.push_back(
           absl::StrCat("the image ", group.image, " is ", (*image)->digest,
-                       "; the capsule's run used ", group.image_digest));
+                       "; the recorded run used ", group.image_digest));
     }
     return changes;
   }

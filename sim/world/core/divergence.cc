@@ -86,7 +86,7 @@ std::string DivergenceText(const Divergence& divergence) {
   if (divergence.event_number == 0) {
     return "no difference was found when both runs were repeated\n";
   }
-  std::string text = absl::StrCat("the runs differ first in event ",
+  std::string text = absl::StrCat("the runs first differ at event ",
                                   divergence.event_number, "\n");
   for (const EventRecord& event : divergence.before) {
     absl::StrAppend(&text, "  both   ", EventText(event), "\n");

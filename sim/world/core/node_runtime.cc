@@ -195,7 +195,7 @@ void NodeRuntime::RecordDefect(Slice what) {
   if (defects_.size() >= kDefectsMax) return;
   std::string text =
       absl::StrCat(NodeName(id_), "#", incarnation().value(), " at ",
-                   TimeText(TrueNow()), " s, after its death: ", what);
+                   TimeText(TrueNow()), " s, after it was killed: ", what);
   const Slice fiber = fibers_.NameOf(self());
   if (!fiber.empty()) absl::StrAppend(&text, " in fiber '", fiber, "'");
   absl::StrAppend(&text, StackText());

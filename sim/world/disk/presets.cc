@@ -127,7 +127,8 @@ absl::StatusOr<DeviceOptions> FindDevicePreset(Slice name) {
   for (DeviceOptions& d : AllPresets()) {
     if (d.name == name) return std::move(d);
   }
-  return absl::NotFoundError(absl::StrCat("no device preset \"", name, "\""));
+  return absl::NotFoundError(
+      absl::StrCat("unknown device preset \"", name, "\""));
 }
 
 std::vector<std::string> DevicePresetNames() {
@@ -221,8 +222,8 @@ absl::StatusOr<DiskProfile> FindDiskProfile(Slice name) {
     if (p.name == name) return std::move(p);
   }
   return absl::NotFoundError(
-      absl::StrCat("no disk profile \"", name, "\"",
-                   name == "cow-like" ? "; it is called \"btrfs\" now" : ""));
+      absl::StrCat("unknown disk profile \"", name, "\"",
+                   name == "cow-like" ? "; it was renamed to \"btrfs\"" : ""));
 }
 
 std::vector<std::string> DiskProfileNames() {

@@ -17,7 +17,7 @@ class ConfigInjector : public Injector {
     if (IsShardFault(fault.kind)) {
       Note(context_.cluster->ChangeShards(fault));
     } else if (nodes.empty()) {
-      told_ = "it names no node";
+      told_ = "no target node";
     } else if (fault.kind == FaultKind::kMembership) {
       Note(context_.cluster->ChangeMembership(fault.membership, nodes,
                                               GroupId(fault.group)));

@@ -118,7 +118,7 @@ class SlowDisk : public DiskFault {
     const std::uint64_t slowed = slowed_.value();
     FaultEffect effect = EffectOf(
         slowed, absl::StrCat(Counted(slowed, "request"), " slowed by ",
-                             RoundedTime(Nanos(delay_.value())), " in all"));
+                             RoundedTime(Nanos(delay_.value())), " in total"));
     effect.lasted_longer = lasted_longer_;
     return effect;
   }
@@ -204,8 +204,8 @@ class FailingCalls : public DiskFault {
         absl::StrCat(
             Counted(calls.fired, "syscall"),
             hangs_ ? " never returned" : " failed",
-            TurnedReadOnly() ? ", and the file system turned read-only" : ""));
-    if (calls.matched == 0) effect.masked = "no such call was made";
+            TurnedReadOnly() ? ", and the file system became read-only" : ""));
+    if (calls.matched == 0) effect.masked = "no matching syscall was made";
     return effect;
   }
 
@@ -253,10 +253,10 @@ class LostWrite : public DiskFault {
     effect.masked = losses.lost == 0
                         ? "nothing was written"
                         : absl::StrCat(Counted(losses.lost, "write"),
-                                       " lost, and replaced by later ones");
+                                       " lost, but later overwritten");
     if (repaired > 0) {
       absl::StrAppend(&effect.text, ", ", repaired,
-                      " more replaced by later ones");
+                      " more lost but later overwritten");
     }
     if (losses.overwritten > 0) {
       absl::StrAppend(&effect.text, ", ",
@@ -288,12 +288,12 @@ class MisdirectedRead : public DiskFault {
   FaultEffect effect() const override {
     SimDisk& disk = disk_->disk();
     const std::uint64_t wrong = disk.damaged_reads(rule_);
-    FaultEffect effect =
-        EffectOf(wrong, absl::StrCat(Counted(wrong, "read"), " wrong"));
+    FaultEffect effect = EffectOf(
+        wrong, absl::StrCat(Counted(wrong, "read"), " returned wrong data"));
     effect.silent_losses = disk_->SilentLossesOf(rule_);
     effect.masked = disk.fault_count(rule_).matched == 0
                         ? "nothing was read from the disk"
-                        : "nobody used the wrong bytes";
+                        : "the wrong data was never used";
     return effect;
   }
 
@@ -329,7 +329,7 @@ class DamagedPlace : public DiskFault {
     return std::make_unique<DamagedPlace>(EffectOf(
         rots ? hit.bits : 1,
         rots ? absl::StrCat(Counted(hit.bits, "bit"), " flipped in ", where)
-             : absl::StrCat("a sector cannot be read: ", where)));
+             : absl::StrCat("unreadable sector in ", where)));
   }
 
  private:
@@ -375,7 +375,7 @@ class DiskInjector : public Injector {
             RandomKey(context_.key, Purpose("fault.disk"), node.value()));
       }
       if (fault == nullptr) {
-        Mask(node, " had nothing to hit");
+        Mask(node, " had no matching data");
       } else {
         hit_.push_back({node, std::move(fault)});
       }

@@ -442,7 +442,7 @@ void FaultDriver::Heal(const FaultSpec& heal, LedgerEntry* entry) {
   }
   entry->effect.count = ended;
   if (ended == 0) {
-    entry->effect.masked = "no such fault was in force";
+    entry->effect.masked = "no matching fault was active";
   } else {
     entry->effect.text = absl::StrCat(Counted(ended, "fault"), " ended");
   }

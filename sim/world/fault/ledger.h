@@ -2,7 +2,7 @@
 //
 // A common defect of simulators is a fault that does nothing. So every fault
 // has one entry, and the entry of a fault that fired needs evidence: either an
-// effect that was counted ("214 messages stopped"), or the reason why there was
+// effect that was counted ("214 messages dropped"), or the reason why there was
 // nothing to hit ("n2 was already down"). A fault with neither is idle. A
 // campaign fails if a kind of fault fired often and never had an effect.
 #ifndef WR_SIM_WORLD_FAULT_LEDGER_H_

@@ -40,17 +40,17 @@ class LinkInjector : public Injector {
   FaultEffect effect() const override {
     FaultEffect result;
     if (context_.fault->links.empty()) {
-      result.masked = "no link between them";
+      result.masked = "no link between these nodes";
       return result;
     }
     const LinkFaultEffect& effect = context_.cluster->network().effect(id_);
-    Add(&result, effect.stopped, "stopped");
+    Add(&result, effect.stopped, "dropped");
     Add(&result, effect.reset, "lost in flight");
     Add(&result, effect.held, "held");
     Add(&result, effect.lost, "lost");
-    Add(&result, effect.duplicated, "doubled");
-    Add(&result, effect.reordered, "overtaken");
-    Add(&result, effect.corrupted, "damaged");
+    Add(&result, effect.duplicated, "duplicated");
+    Add(&result, effect.reordered, "reordered");
+    Add(&result, effect.corrupted, "corrupted");
     Add(&result, effect.delayed, "delayed");
     if (effect.delayed > 0) {
       const auto count = static_cast<Nanos>(effect.delayed);

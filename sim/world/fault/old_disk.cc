@@ -159,7 +159,7 @@ class ForeignDiskInjector : public Injector {
  private:
   // Null if the fault hits the node.
   const char* WhyNotHit(NodeId node, const DurableImage& copy) const {
-    if (node == context_.fault->pinned.disk_of) return " has this disk already";
+    if (node == context_.fault->pinned.disk_of) return " already has this disk";
     NodeDisk* const disk = context_.cluster->Disk(node);
     if (disk == nullptr) return " has no disk";
     if (!context_.cluster->Up(node)) return " was already down";
@@ -168,7 +168,7 @@ class ForeignDiskInjector : public Injector {
     // different kind of fault, so skip this node.
     return disk->refuses(disk->disk().VisibleImage(), copy)
                ? nullptr
-               : " would find no data of its groups on that disk";
+               : " would find no data for its groups on that disk";
   }
 
   InjectorContext context_;

@@ -121,7 +121,7 @@ class DeathInjector : public Injector {
     }
     AppendPart(&effect.text, total_.messages, "message lost", "messages lost");
     if (shuts_down() && ended_process_)
-      effect.text = "the processes got SIGTERM";
+      effect.text = "the processes received SIGTERM";
     if (effect.text.empty()) {
       effect.text =
           ended_process_ ? "the process was killed" : "the node stayed down";
@@ -202,7 +202,7 @@ class PauseInjector : public Injector {
     if (std::erase(paused_, node) == 0) return;
     context_.FaultsOn(node).Remove(&context_.fault->pinned);
     ended_ = context_.cluster->world().now();
-    if (ended_ == began_) Mask(node, " died at once");
+    if (ended_ == began_) Mask(node, " was killed immediately");
   }
 
   FaultEffect effect() const override {
@@ -234,7 +234,7 @@ class StallInjector : public Injector {
   void Begin() override {}
   void End() override {}
   FaultEffect effect() const override {
-    return {.count = 1, .text = "one thread waited", .masked = ""};
+    return {.count = 1, .text = "one thread was stalled", .masked = ""};
   }
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/hash.h"
 #include "engine/base/random.h"
 
@@ -275,8 +276,8 @@ std::string DescribePartition(const PartitionParams& partition) {
       return absl::StrCat(Join(partition.from), " -> ", Join(partition.to));
     case PartitionShape::kBridge:
       if (!partition.bridge) return "no node";
-      return absl::StrCat(NodeName(partition.bridge->node),
-                          " bridges two halves");
+      return absl::StrCat("two halves bridged by ",
+                          NodeName(partition.bridge->node));
     case PartitionShape::kSides:
       for (const auto& side : partition.sides) {
         absl::StrAppend(&text, text.empty() ? "" : " | ", Join(side));
@@ -365,6 +366,11 @@ ResolvedFault Resolve(const FaultSpec& fault, const FaultTarget& cluster,
     WorsenedLinks(pinned.link, AsNodes(left), AsNodes(right), cluster,
                   &result.links);
     result.target = DescribeLink(pinned.link, left, right);
+  } else if (pinned.kind == FaultKind::kHeal) {
+    result.target =
+        pinned.faults.empty()
+            ? "all faults"
+            : absl::StrCat("[", absl::StrJoin(pinned.faults, "] ["), "]");
   } else if (IsShardFault(pinned.kind)) {
     result.target = absl::StrCat("the shard of ", pinned.key);
   } else {

@@ -142,7 +142,8 @@ void Machine::TraceCrash(Slice event, const CrashReport& crash) const {
           absl::StrCat("lost writes in bytes ", lost.from, "..", lost.to));
     }
     if (lost_size) {
-      parts.push_back(absl::StrCat("lost its new size of ", *lost_size, " B"));
+      parts.push_back(
+          absl::StrCat("lost an unsynced size change to ", *lost_size, " B"));
     }
     if (kept.to > 0) {
       parts.push_back(absl::StrCat("kept unsynced writes in bytes ", kept.from,

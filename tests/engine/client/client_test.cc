@@ -868,7 +868,8 @@ TEST_F(ClientTest, AChangeOfTheDirectoryEndsIfItsWritesKeepFailing) {
     if (reads) txn::EncodeMultiReadResult(head, &next_value_);
     Answer(Take(), reads ? wire::Outcome::kOk : wire::Outcome::kNoSpace);
   }
-  EXPECT_EQ(ended, absl::UnavailableError("group 1 does not take the change"));
+  EXPECT_EQ(ended, absl::UnavailableError(
+                       "group 1 did not accept the change in time"));
 }
 
 TEST(ClientOptionsTest, AreValidated) {

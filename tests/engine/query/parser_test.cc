@@ -60,25 +60,28 @@ TEST(Parser, GoesOnBehindAKeyInTheOrderOfTheRows) {
 
 TEST(Parser, AMistakeHasAPlaceAndARemedy) {
   EXPECT_EQ(InputErrorIn("scan user:* wehre city = 'Oslo'"),
-            "unknown word \"wehre\" at 13: scan user:* >wehre< city = 'Oslo'; "
+            "unknown keyword \"wehre\" at character 13: scan user:* >wehre< "
+            "city = 'Oslo'; "
             "did you mean \"where\"?");
   EXPECT_EQ(InputErrorIn("scan user:* by city"),
-            "\"by\" needs count, sum, min or max at 13: scan user:* >by< city; "
-            "remove it, or choose another verb");
-  EXPECT_EQ(InputErrorIn("scan user:* where city = Oslo"),
-            "expected a number or a text in quotes at 26: scan user:* where "
-            "city = >Oslo<; write 'Oslo'");
+            "\"by\" requires count, sum, min or max at character 13: scan "
+            "user:* >by< city; "
+            "remove it, or use another query type");
   EXPECT_EQ(
-      InputErrorIn("count user:7"),
-      "\"user:7\" is no range at 7: count >user:7<; write * for all keys, "
-      "user:* for a prefix, or [from, to)");
+      InputErrorIn("scan user:* where city = Oslo"),
+      "expected a number or a quoted string at character 26: scan user:* where "
+      "city = >Oslo<; use 'Oslo'");
+  EXPECT_EQ(InputErrorIn("count user:7"),
+            "\"user:7\" is not a key range at character 7: count >user:7<; use "
+            "* for all keys, "
+            "user:* for a prefix, or [from, to)");
   EXPECT_EQ(InputErrorIn("count *\n where a = 'x"),
-            "a text does not end at 20: count *? where a = >'x<; close it with "
-            "', and write '' for a quote in it");
-  EXPECT_EQ(
-      InputErrorIn("scan"),
-      "expected keys at the end: scan><; write * for all keys, user:* for "
-      "a prefix, or [from, to)");
+            "unterminated string at character 20: count *? where a = >'x<; "
+            "close it with ', and escape quotes as ''");
+  EXPECT_EQ(InputErrorIn("scan"),
+            "expected a key range at end of input: scan><; use * for all keys, "
+            "user:* for "
+            "a prefix, or [from, to)");
   for (const Slice text :
        {"", "count", "cuont *", "sum *", "scan [b, a)", "scan * limit 0",
         "scan * limit 10001", "scan * limit 1 limit 2", "count * limit 1",

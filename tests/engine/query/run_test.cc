@@ -272,14 +272,13 @@ TEST(Run, ExplainsItselfWithoutReading) {
                {.index = question.group == GroupId{3} ? "by_a" : ""});
   }
   ASSERT_TRUE(run.done());
-  EXPECT_EQ(
-      run.Finish()->plan,
-      (std::vector<std::string>{
-          "read      \"k\" .. \"l\" of groups 2, 3, all at once",
-          "index     by_a in group 3", "filter    at the groups: a = 1",
-          "return    a, n, at most 7 rows",
-          "isolation each group at one point in time; different groups at "
-          "different ones"}));
+  EXPECT_EQ(run.Finish()->plan,
+            (std::vector<std::string>{
+                "read      \"k\" .. \"l\" of groups 2, 3, in parallel",
+                "index     by_a in group 3", "filter    at the groups: a = 1",
+                "return    a, n, at most 7 rows",
+                "isolation one snapshot per group; groups may be read at "
+                "different times"}));
 }
 
 TEST(Run, ExplainsThatKeysPlacedByHashAreInAllGroups) {
@@ -288,9 +287,8 @@ TEST(Run, ExplainsThatKeysPlacedByHashAreInAllGroups) {
   const std::vector<std::string> plan = run.Finish()->plan;
   ASSERT_GE(plan.size(), 2u);
   EXPECT_EQ(plan[0],
-            "read      \"k1\" .. \"k2\" of groups 2, 3, 4, all at once");
-  EXPECT_EQ(plan[1],
-            "          placed by hash: each group looks at all its keys");
+            "read      \"k1\" .. \"k2\" of groups 2, 3, 4, in parallel");
+  EXPECT_EQ(plan[1], "          hash placement: each group scans all its keys");
 }
 
 }  // namespace

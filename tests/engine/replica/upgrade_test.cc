@@ -82,7 +82,7 @@ TEST_P(Upgrade, AnOldProgramDoesNotServeANewerLog) {
   Restart(NodeId{3}, kFirstFormat);
   ASSERT_EQ(cluster.recorder().halts.size(), 1u);
   EXPECT_TRUE(absl::StrContains(cluster.recorder().halts.front().why.message(),
-                                "install the newer one"));
+                                "upgrade this node"));
   // The others go on, unless every write must reach all nodes, and so does this
   // node with the right program.
   if (std::string(GetParam()) == "raft") {

@@ -93,7 +93,7 @@ TEST(Binder, ReportsEveryMistakeWithItsPlaceAndARemedy) {
       &messages);
   EXPECT_EQ(shelf, Shelf());  // wrong values change nothing
   for (const Slice part :
-       {"shelf.toml:1:8", "takes a string", "shelf.toml:2:8",
+       {"shelf.toml:1:8", "must be a string", "shelf.toml:2:8",
         "did you mean \"5s\"?", "shelf.toml:3:10", "shelf.toml:4:1",
         "did you mean `boards`?", "shelf.toml:6:9",
         "belongs at the top of the file"}) {
@@ -106,7 +106,7 @@ TEST(Binder, ManyMistakesAreCountedAndNotExplained) {
   for (int i = 0; i < 150; ++i) absl::StrAppend(&text, "key", i, " = 1\n");
   std::string messages;
   Read(text, &messages);
-  EXPECT_TRUE(absl::StrContains(messages, "and 50 more mistakes"));
+  EXPECT_TRUE(absl::StrContains(messages, "and 50 more errors"));
 }
 
 TEST(Binder, APathNamesOneValue) {

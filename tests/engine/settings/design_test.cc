@@ -117,7 +117,7 @@ TEST(CheckDesign, CopiesNeedNodes) {
   };
   EXPECT_TRUE(Said(check).empty());
   nodes = 2;
-  EXPECT_EQ(*Said(check).begin(), "a key cannot have 3 owners among 2 nodes");
+  EXPECT_EQ(*Said(check).begin(), "n = 3, but the cluster has only 2 nodes");
   nodes = 3;
   quorum.w = quorum.r = 4;
   EXPECT_EQ(Said(check), (std::set<std::string>{"w = 4 is more than n = 3",

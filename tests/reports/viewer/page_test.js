@@ -65,7 +65,7 @@ test('logs can be searched and filtered, and chosen on the timeline', { skip: no
   assert.match(await shown('out').innerText(), /recovered \d+ keys/);
   await page.getByLabel('Search the logs').fill('');
   assert.equal(await shown('out').count(), all);
-  for (const filter of ['only warnings and errors', 'only lines that passing runs lack']) {
+  for (const filter of ['only warnings and errors', 'only lines absent from passing runs']) {
     await page.getByLabel(filter).check();
     assert.match(await shown('out').innerText(), /checksum mismatch/);
     await page.getByLabel(filter).uncheck();
@@ -77,7 +77,7 @@ test('logs can be searched and filtered, and chosen on the timeline', { skip: no
   assert.match(await page.locator('.info').innerText(), /n1 at .*checksum mismatch/);
   await page.keyboard.press('z');
   await page.waitForTimeout(400);
-  await page.getByLabel('only the time in view').check();
+  await page.getByLabel('only the visible time range').check();
   assert.ok(await shown('out').count() < all);
   assert.match(await page.locator('#curves h2').first().innerText(), /averaged over/);
   await page.close();
@@ -164,7 +164,7 @@ test('a wrong scan is marked, has details, and scans can be found', async () => 
   await page.keyboard.press('0');
   await page.keyboard.press('j');
   assert.match(await page.locator('.info').innerText(),
-    /^scan \S+.*: \d+ rows\s*client \d · called at .* answered by n\d .* · .*k\d+ = v\d+, /);
+    /^scan \S+.*: \d+ rows\s*client \d · called at .* served by n\d .* · .*k\d+ = v\d+, /);
   await page.waitForURL(/op=/);
   const [, from, to] = new URL(page.url()).hash.match(/t=([\d.]+?)\.\.([\d.]+)/);
   assert.ok(to - from > 0.015 && to - from < 0.1, `${from}..${to}`);
@@ -179,7 +179,7 @@ test('a wrong scan is marked, has details, and scans can be found', async () => 
 
 test('the curves of the nodes name each node, and leave out what was always 0', async () => {
   const page = await browser.show(file('sample'));
-  for (const title of ['Replication lag, in entries', 'Requests in the queue of the disk']) {
+  for (const title of ['Replication lag, in entries', 'Disk queue length']) {
     const legend = page.locator('figure', { hasText: title }).locator('.u-legend');
     assert.match(await legend.innerText(), /n1[^]*n2[^]*n3/);
   }
@@ -204,7 +204,7 @@ test('writes and reads have their own plots, which mark the outages', async () =
 test('the load is plotted only if it changes', async () => {
   for (const [name, plots] of [['sample', 1], ['alone', 0]]) {
     const page = await browser.show(file(name));
-    assert.equal(await page.getByText('Load, in % of the usual pace').count(), plots);
+    assert.equal(await page.getByText('Load, in % of the base rate').count(), plots);
     await page.close();
   }
 });
@@ -231,14 +231,14 @@ test('a comparison: a design that misses a limit is not recommended', async () =
 test('a comparison: what is needed decides, and a number leads to its worst run', async () => {
   const page = await browser.show(file('compare'));
   const best = page.locator('tr.first th');
-  await page.getByLabel('Measure to choose by').selectOption('write_p50');
-  const lossless = page.getByLabel('no acknowledged write lost');
+  await page.getByLabel('Metric to rank by').selectOption('write_p50');
+  const lossless = page.getByLabel('durability');
   assert.ok(await lossless.isChecked(), 'a lost write is never recommended by default');
   await lossless.uncheck();
   assert.match(await best.textContent(), /^async/);
-  await page.getByLabel('Measure to choose by').selectOption('can_write');
+  await page.getByLabel('Metric to rank by').selectOption('can_write');
   assert.match(await best.textContent(), /^semi-sync/, 'the recommended design wins a tie');
-  await page.getByLabel('Measure to choose by').selectOption('write_p50');
+  await page.getByLabel('Metric to rank by').selectOption('write_p50');
   await lossless.check();
   assert.doesNotMatch(await best.textContent(), /^async/);
   await page.locator('.cell').first().click();

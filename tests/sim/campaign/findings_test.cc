@@ -36,6 +36,53 @@ TEST(Tally, KeepsTheMostSevereExamplesInAnyOrder) {
   }
 }
 
+TEST(Tally, DoesNotCountAnExpectedViolationAsPassed) {
+  RunRecord record;
+  record.scenario = "a.toml";
+  Tally tally;
+  tally.Add(record);
+  record.expected = "safety/lost-ack";
+  tally.Add(record);
+  EXPECT_EQ(tally.passed(), 1u);
+  EXPECT_EQ(tally.expected, 1u);
+  EXPECT_EQ(tally.scenarios.at("a.toml").expected, 1u);
+  EXPECT_EQ(tally.failed, 0u);
+}
+
+TEST(Tally, CountsAllowedViolationsApartFromPassesAndUntestedRules) {
+  RunRecord record;
+  record.checks = {{"safety/sums", 1},
+                   {"safety/lost-acks", 0},
+                   {"safety/phantoms", 1},
+                   {"safety/scans", 0}};
+  // A rule that the design never guarantees is not among the checks.
+  record.allowed = {"safety/sums", "safety/lost-acks", "safety/linearizable"};
+  Tally tally;
+  tally.Add(record);
+  using Names = std::vector<std::string>;
+  EXPECT_EQ(tally.OnlyAllowed(),
+            (Names{"safety/linearizable", "safety/lost-acks", "safety/sums"}));
+  EXPECT_EQ(tally.NeverChecked(), Names{"safety/scans"});
+  EXPECT_EQ(tally.properties.at("safety/sums").passed, 0u);
+  EXPECT_EQ(tally.properties.at("safety/phantoms").passed, 1u);
+
+  record.allowed.clear();
+  tally.Add(record);
+  EXPECT_EQ(tally.OnlyAllowed(),
+            (Names{"safety/linearizable", "safety/lost-acks"}));
+  EXPECT_EQ(tally.properties.at("safety/sums").allowed, 1u);
+}
+
+TEST(Tally, ExpectedAndAllowedViolationsSurviveAResume) {
+  RunRecord record = SampleRecord(1);
+  record.expected = "safety/lost-ack";
+  record.allowed = {"safety/lost-acks"};
+  const absl::StatusOr<RunRecord> read = DecodeRecord(EncodeRecord(record));
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(read->expected, record.expected);
+  EXPECT_EQ(read->allowed, record.allowed);
+}
+
 TEST(Tally, OrdersCoverageBySeed) {
   Tally tally;
   for (const std::uint64_t seed : {30u, 10u, 20u}) {

@@ -380,7 +380,7 @@ TEST(Ranges, TellHowExactATimeHasToBe) {
   });
   const Tolerance tolerance = ProbeTolerance(s, &prober);
   EXPECT_EQ(RangeText(tolerance.faults[0], 1 * kSecond),
-            "any time in 990ms..1050ms");
+            "also fails at any time in 990ms..1050ms");
   EXPECT_TRUE(tolerance.operations[0].to_the_end);
   EXPECT_TRUE(tolerance.any_value[0]);
   EXPECT_EQ(tolerance.seeds_failing, tolerance.seeds_tried);

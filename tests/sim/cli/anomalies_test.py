@@ -126,7 +126,7 @@ class Verdicts(Checking):
             self.assertIn("strong session snapshot isolation", said.split("not decided")[0])
 
     def test_a_lost_balance_is_the_fault_of_the_database(self):
-        self.assertIn("The account 1 has no balance", self.check(
+        self.assertIn("Account 1 has no balance", self.check(
             FAIL, "bank-nil-balance", "--model", "bank", "--initial", "100"))
 
     def test_no_initial_value_is_guessed(self):
@@ -151,7 +151,7 @@ class Verdicts(Checking):
 
     def test_a_set_names_its_stale_reads(self):
         for model in "set", "set-full":
-            self.assertIn("the read of line 6 lacks 1",
+            self.assertIn("the read at line 6 is missing 1",
                           self.check(PASS, "set-element-vanishes", "--model", model))
         found = self.findings("set-element-vanishes", "--model", "set-full", "--level", "linearizable")
         self.assertEqual([(f["kind"], f["lines"]) for f in found], [("stale-read", [6])])
@@ -159,10 +159,10 @@ class Verdicts(Checking):
     def test_what_clients_really_write_is_accepted(self):
         self.check(PASS, "read-without-value")
         self.check(PASS, "retry-after-abort")
-        self.assertIn(":f :init were left out", self.check(PASS, "setup-operation"))
+        self.assertIn(":f :init were skipped", self.check(PASS, "setup-operation"))
         events = "".join(f"{{:process 0 :type :{kind} :f :{f} :value 1}}\n"
                          for f in ("setup", "write", "read") for kind in ("invoke", "ok"))
-        self.assertIn(":f :setup were left out", self.check(PASS, events, "--model", "cas-register"))
+        self.assertIn(":f :setup were skipped", self.check(PASS, events, "--model", "cas-register"))
         self.assertIn("twice", self.check(REFUSED, edn([(0, [("w", 1, 1)])] * 2)))
 
     def test_the_examples_of_the_guide_do_what_it_says(self):
@@ -179,7 +179,7 @@ class Explanations(Checking):
     def test_a_lost_write_comes_before_its_cycles(self):
         first = self.findings("lost-append")[0]
         self.assertEqual((first["kind"], first["lines"]), ("lost-write", [2, 24]))
-        self.assertIn("append of 7 to :x was acknowledged, but it is in no later read",
+        self.assertIn("append of 7 to :x was acknowledged, but no later read contains it",
                       self.check(FAIL, "lost-append"))
 
     def test_a_read_of_a_failed_write_names_it(self):

@@ -128,12 +128,12 @@ timeline = [
 """)
         done = self.sweep(path, "--seeds", "1..2")
         self.assertEqual(done.returncode, 6, done.stdout + done.stderr)
-        self.assertIn("late was planned, but fired in no run", done.stdout)
+        self.assertIn("late was planned, but never fired", done.stdout)
 
     def test_a_sweep_counts_the_runs_of_each_waiver(self):
         done = self.sweep("tests/testdata/cases/waits-for-its-operator.toml", "--seeds", "1..2", "-v")
         self.assertEqual(done.returncode, 0, done.stdout)
-        self.assertRegex(done.stdout, r"waivers[^$]* needs-operator 2")
+        self.assertRegex(done.stdout, r"waivers[^$]* needs-operator \(2 runs\)")
 
     def test_what_cannot_work_is_said_before_the_first_run(self):
         for option in (["--seeds", ""], ["--for", ""],
@@ -172,13 +172,13 @@ class LongFiles(house.InScratch):
         done = self.check("format = 1\nname = \"x\"\n[" +
                           ".".join(["a"] * 50000) + "]\n")
         self.assertEqual(done.returncode, 2, done.stderr[:300])
-        self.assertIn("nest deeper", done.stdout + done.stderr)
+        self.assertIn("nested more than", done.stdout + done.stderr)
 
     def test_thousands_of_mistakes_are_not_all_explained(self):
         done = self.check("format = 1\nname = \"x\"\n" + "".join(
             f"wrong{i} = 1\n" for i in range(20000)))
         self.assertEqual(done.returncode, 2)
-        self.assertIn("and 19900 more mistakes", done.stdout + done.stderr)
+        self.assertIn("and 19900 more errors", done.stdout + done.stderr)
 
     def test_thousands_of_faults_are_checked(self):
         rows = "".join(

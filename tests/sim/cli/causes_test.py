@@ -110,7 +110,7 @@ class Causes(house.InScratch):
         self.assertIn("power", faults(told, "suspected"))
         page = page_of(self.unsynced, "--cause-runs", "1")[1]
         self.assertIn("Suspected faults:", page)
-        self.assertIn("The budget ended", page)
+        self.assertIn("The budget ran out", page)
 
     def test_what_prevents_a_failure_does_so(self):
         for path, setting in ((self.unsynced, "wal.sync"),

@@ -7,9 +7,9 @@ import collections
 import json
 import re
 
-WHO = r"(?P<who>[Cc]lient \d+|The preload|[Tt]he check after the run)"
+WHO = r"(?P<who>[Cc]lient \d+|The preload|[Tt]he final check)"
 TIME = r"-?\d+\.\d{3} s"
-SEEN = r"(?:the tombstone |the older value )?(?P<seen>v\d+|nothing)"
+SEEN = r"(?:the tombstone |the stale value )?(?P<seen>v\d+|nothing|no value)"
 ROLES = ("leader", "follower", "candidate", "learner", "peer")
 NEVER = [float("inf")] * 2
 
@@ -23,7 +23,7 @@ def claim(pattern):
 
 
 def tag(text):
-    return 0 if text == "nothing" else int(text[1:])
+    return 0 if text in ("nothing", "no value", "(not found)") else int(text[1:])
 
 
 def moment(ns):
@@ -106,7 +106,7 @@ class Text:
         return any(self.is_now(ns) for ns in ends) and self.answer_fits(op)
 
     def answer_fits(self, op):
-        said = re.search(r"(\w\d+) (?:acknowledged it|answered)"
+        said = re.search(r"(\w\d+) (?:acknowledged it|served it)"
                          r"(?: as (\w+)(?: of term (\d+))?)?", self.words)
         if self.at is None or not said:
             return True
@@ -144,7 +144,7 @@ def a_client_read(text, history, m):
                for op in history.reads(m["key"], tag(m["seen"])))
 
 
-@claim(WHO + r"(?:'s| called) get (?P<key>\S+) -> (?:nothing \(deleted by )?(?P<seen>v\d+|nothing)")
+@claim(WHO + r"(?:'s| called) get (?P<key>\S+) -> (?:\(not found, deleted by )?(?P<seen>v\d+|\(not found\))")
 def a_get_returned(_, history, m):
     return any(is_by(op, m["who"]) for op in history.reads(m["key"], tag(m["seen"])))
 
@@ -154,7 +154,7 @@ def a_put_has_this_version(_, history, m):
     return history.writer(int(m["v"]), m["key"])
 
 
-@claim(r"execute[sd] delete (?P<key>\S+) \(v(?P<v>\d+)\)")
+@claim(r"appl(?:ies|ied) delete (?P<key>\S+) \(v(?P<v>\d+)\)")
 def a_delete_has_this_version(_, history, m):
     return history.writer(int(m["v"]), m["key"])["kind"] == "delete"
 
@@ -164,7 +164,7 @@ def a_copy_had_this_version(text, history, m):
     return history.writer(int(m["v"]), m["key"])["call"][1] / 1000 <= text.at
 
 
-@claim(r"returns the old version v(?P<old>\d+) for (?P<key>[^\s,]+),.*It had stored (?:the tombstone )?v(?P<v>\d+)")
+@claim(r"returns the stale version v(?P<old>\d+) for (?P<key>[^\s,]+),.*It had stored (?:the tombstone )?v(?P<v>\d+)")
 def an_engine_had_both_versions(_, history, m):
     old, new = (history.writer(int(m[name]), m["key"]) for name in ("old", "v"))
     return old["witness"][:2] < new["witness"][:2]
@@ -179,8 +179,8 @@ def a_node_stored(text, history, m):
             op["call"][1] / 1000 <= text.at + 1)
 
 
-@claim(r"At the end (?P<node>n\d+) holds (?P<seen>v\d+|nothing) of (?P<key>[^\s,]+), "
-       r"but (?P<other>n\d+) holds (?P<theirs>v\d+|nothing)")
+@claim(r"At the end, (?P<node>n\d+) holds (?P<seen>v\d+|no value) for (?P<key>[^\s,]+), "
+       r"but (?P<other>n\d+) holds (?P<theirs>v\d+|no value)")
 def replicas_differ(_, history, m):
     held = {line["holds"]: line["tag"] for line in history.of("holds")
             if line["key"] == m["key"] and line["found"]}
@@ -191,7 +191,7 @@ def replicas_differ(_, history, m):
 # ---- order ----
 
 @claim(WHO + r" (?:wrote (?P<key>\S+) = v(?P<v>\d+)|deleted (?P<gone>\S+)), and (?P<node>\w+) \w+ it\. "
-       r"Later (?P<reader>client \d+|the check after the run) read (?:\S+ and found )?" + SEEN)
+       r"Later, (?P<reader>client \d+|the final check) read (?:\S+ and found )?" + SEEN)
 def a_later_read_was_older(_, history, m):
     key = m["key"] or m["gone"]
     older = history.writer(tag(m["seen"]), key)
@@ -199,11 +199,11 @@ def a_later_read_was_older(_, history, m):
               if is_by(op, m["who"]) and op.get("node") == m["node"] and
               (op["op"] == int(m["v"]) if m["v"] else op["kind"] == "delete")]
     return any(is_by(read, m["reader"]) and precedes(write, read) and
-               (m["seen"] == "nothing" or precedes(older, write))
+               (tag(m["seen"]) == 0 or precedes(older, write))
                for write in writes for read in history.reads(key, tag(m["seen"])))
 
 
-@claim(r"reads (?P<key>\S+) and gets (?P<seen>v\d+), the old value")
+@claim(r"reads (?P<key>\S+) and gets (?P<seen>v\d+), a stale value")
 def a_value_was_old(text, history, m):
     older = history.writer(tag(m["seen"]), m["key"])
     return any(write["kind"] != "get" and precedes(older, write) and precedes(write, read)
@@ -216,7 +216,7 @@ def a_write_came_later(_, history, m):
     return precedes(history.ops[int(m["older"])], history.ops[int(m["newer"])])
 
 
-@claim(r"called at (?P<at>" + TIME + r") and answered.*; v(?P<v>\d+) was never seen again")
+@claim(r"called at (?P<at>" + TIME + r") and served.*; v(?P<v>\d+) was never seen again")
 def a_version_was_not_seen_again(_, history, m):
     write = history.ops[int(m["v"])]
     return all(read["call"][1] < float(m["at"][:-2]) * 1e9 + 1e6
@@ -261,7 +261,7 @@ def a_leader_created_an_entry(_, history, m):
     return history.groups_led(m["node"], m["term"])
 
 
-@claim(r"led at once: (\w+) \(term (\d+)\) and (\w+) \(term (\d+)\)")
+@claim(r"were leader at the same time: (\w+) \(term (\d+)\) and (\w+) \(term (\d+)\)")
 def two_nodes_led_one_group(_, history, m):
     return history.groups_led(m[1], m[2]) & history.groups_led(m[3], m[4])
 
@@ -286,7 +286,7 @@ def a_transaction_ran(text, history, m):
     return False
 
 
-@claim(r"(?P<a>T\d) (?P<did>read|wrote) (?P<key>\S+) = (?P<seen>\w+), which (?P<b>T\d) replaced by v(?P<v>\d+)")
+@claim(r"(?P<a>T\d) (?P<did>read|wrote) (?P<key>\S+) = (?P<seen>\w+), which (?P<b>T\d) replaced with v(?P<v>\d+)")
 def a_transaction_replaced(text, _, m):
     first, second = text.names[m["a"]], text.names[m["b"]]
     own = access(first, m["key"]).get("saw") if m["did"] == "read" else first["txn"]

@@ -112,7 +112,7 @@ class ExitCodes(unittest.TestCase):
                        "replication.primary_backup.ack=sync")
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         self.assertIn("was expected and did not appear", done.stdout)
-        self.assertIn("Verified replayed once", done.stdout)
+        self.assertIn("Verified by one replay", done.stdout)
 
     def test_an_expected_violation_waives_no_other(self):
         for setting, shown in (
@@ -132,11 +132,34 @@ class ExitCodes(unittest.TestCase):
                             'mutants=["wal_ack_before_sync"]')
         self.assertEqual((code, doc["failed"]), (1, 2))
 
+    def test_a_passing_check_of_transactions_calls_its_anomalies_allowed(self):
+        done = wringer("run", "scenarios/gallery/write-skew.toml", "--no-expect", "--no-keep")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertRegex(" ".join(done.stdout.split()), r"✓ snapshot isolation \d+ transactions; allowed anomalies: G2-item")
+
     def test_each_broken_rule_has_a_line_that_names_the_node(self):
         done = wringer("run", "scenarios/mutants/raft_forgets_vote.toml")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertRegex(done.stdout, r"oracle: election +n3: voted for n2")
-        self.assertRegex(done.stdout, r"oracle: one-leader +n\d: leads in term")
+        self.assertRegex(done.stdout, r"safety/election +at [\d.]+ m?s, n3 voted for n2")
+        self.assertRegex(done.stdout, r"safety/one-leader +at [\d.]+ m?s, n\d is leader in term")
+
+    def test_explanations_fit_the_design_and_the_run(self):
+        for name, words in (
+                ("gallery/lww-clock-skew", "was lost: no replica kept it"),
+                ("mutants/single_counts_unsynced_self", "was lost: the log continued without it"),
+                ("gallery/async-failover", "was lost: the next leader did not have it"),
+                ("gallery/group-commit", "after it had resumed service"),
+                ("mutants/raft_transfer_never_ends", "though enough nodes were available"),
+                ("mutants/dots_forget_context", "safety/conflict: 1 value reappeared"),
+                ("mutants/client_not_leader_is_failure", "read of a value whose write had failed"),
+                ("mutants/lease_on_wall_clock", "holds one for more than a year")):
+            with self.subTest(name):
+                done = wringer("run", f"scenarios/{name}.toml", "--no-keep")
+                self.assertIn(words, " ".join(done.stdout.split()))
+
+    def test_an_inconclusive_run_ends_with_the_reason(self):
+        done = wringer("run", "scenarios/first.toml", "--no-keep", "--mutant", "raft_forgets_vote", "--seed", "1")
+        self.assertIn("INCONCLUSIVE   planted: raft_forgets_vote was never reached", done.stdout)
 
     def test_what_nobody_expected_is_what_is_kept(self):
         done = wringer("run", ASYNC, "--set", 'mutants=["wal_ack_before_sync"]')
@@ -189,7 +212,7 @@ class ExitCodes(unittest.TestCase):
     def test_an_expectation_without_its_limit_is_refused(self):
         for setting in ("expect.lag.catch_up=1s",
                         "expect.throughput.window=500ms"):
-            self.assertIn("is not checked", self.run_with(setting).stderr)
+            self.assertRegex(self.run_with(setting).stderr, "requires `(min|max)`")
 
     def test_a_run_that_was_cut_short_is_inconclusive(self):
         done = wringer("run", ASYNC, "--no-keep", "--set",
@@ -198,7 +221,7 @@ class ExitCodes(unittest.TestCase):
         limited = ["verify", ASYNC, "--set", "run.limits.events=1"]
         done = wringer(*limited)
         self.assertEqual(done.returncode, 4, done.stdout)
-        self.assertIn("INCONCLUSIVE   the runs are equal", done.stdout)
+        self.assertIn("INCONCLUSIVE   the runs are identical", done.stdout)
         code, doc = json_of(*limited)
         self.assertEqual((code, doc["passed"], doc["inconclusive"]),
                          (4, False, True))
@@ -219,7 +242,7 @@ class ExitCodes(unittest.TestCase):
             self.assertEqual(wringer("run", path).returncode, 0)
             done = wringer("run", path, "--set", "cluster.nodes=3")
         self.assertEqual(done.returncode, 2, done.stdout)
-        self.assertIn("is one node, and there are 3", done.stderr)
+        self.assertIn("requires one node, but cluster.nodes is 3", done.stderr)
 
     def test_a_planted_bug_is_a_finding(self):
         done = wringer("run", "scenarios/gallery/group-commit.toml", "--set",
@@ -313,9 +336,9 @@ survives = false
                            "expect.survives=true")
         self.assertEqual(dead.returncode, 1, dead.stdout)
         self.assertIn("liveness/dead", dead.stdout)
-        self.assertIn("wipe of n1 at 0.500 s", dead.stdout)
+        self.assertIn("wipe on n1 at 0.500 s", dead.stdout)
         self.assertEqual(run.returncode, 0, run.stdout)
-        self.assertIn("no; not required", run.stdout)
+        self.assertRegex(run.stdout, "did not become idle +not required")
         self.assertRegex(document["waived"], r"n\d.* lost stored data")
         for done in run, plain:
             self.assertIn("not required: " + document["waived"],
@@ -435,7 +458,7 @@ class Files(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             done = wringer("run", "scenarios/mutants/txn_answers_before_all.toml",
                            "--history", os.path.join(folder, "h.edn"))
-        self.assertRegex(done.stderr, r"leaves out \d+ transactions and 0 scans")
+        self.assertRegex(done.stderr, r"omits \d+ transactions and 0 scans")
 
     def test_level_all_checks_the_scans_of_a_history(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -456,7 +479,7 @@ class Files(unittest.TestCase):
                 file.writelines(lines[:100])
             done = wringer("check", path)
         self.assertEqual(done.returncode, 2, done.stdout)
-        self.assertIn("the end is missing", done.stderr)
+        self.assertIn("the file is truncated", done.stderr)
 
     def test_a_folder_is_a_mistake(self):
         for args in (["check", OUT.name], ["scenario", "fmt", OUT.name],

@@ -135,7 +135,7 @@ class Collections(house.InScratch):
                 self.assertIn("safety/stale-read", self.run_with(1, scenario, kind, "--set", "variant=stale"))
                 self.run_with(0, scenario, kind, "--set", "variant=stale", "--set", "expect.consistency=eventual")
                 self.assertRegex(self.run_with(2, scenario, kind, "--set", "variant=malformed"),
-                                 f'answered "{kind}-(read|append)" without a "value" that is')
+                                 f'responded to "{kind}-(read|append)" without a "value" that is')
 
     def test_the_python_helper_has_every_operation(self):
         self.write("server.py", OBJECTS_SERVER)

@@ -55,7 +55,7 @@ TEST(Tested, NamesTheFaultsThatWereNotTried) {
       sim::BitOf(sim::FaultKind::kPowerLoss));
   EXPECT_TRUE(
       absl::StrContains(power, "Faults planned for each run: 1 power-loss."));
-  const std::size_t not_tried = power.find("Not tried: ");
+  const std::size_t not_tried = power.find("Not tested: ");
   ASSERT_NE(not_tried, std::string::npos);
   EXPECT_EQ(power.find("a power loss", not_tried), std::string::npos) << power;
 }
@@ -66,10 +66,10 @@ TEST(Tested, ASlowNodeTriesNoClockAndRandomCrashesTryOnlyCrashes) {
        "node = \"n1\", factor = 2 } ]\nrandom.crash.weight = 1\n"},
       sim::BitOf(sim::FaultKind::kSlowCpu) |
           sim::BitOf(sim::FaultKind::kCrash));
-  EXPECT_TRUE(absl::StrContains(
-      text,
-      "Not tried: a power loss, a network partition, "
-      "a wrong clock, the loss of a disk, a pause or a slow disk."))
+  EXPECT_TRUE(
+      absl::StrContains(text,
+                        "Not tested: a power loss, a network partition, "
+                        "clock skew, a disk failure, a pause or a slow disk."))
       << text;
 }
 

@@ -56,9 +56,9 @@ workload.pace = "closed 20ms"
                       self.answer([self.crash("n3", "1h")], *self.ACK, seconds=10))
 
     def test_the_answer_says_what_one_dead_node_stops(self):
-        self.assertIn("may stop answering reads", self.answer([], *self.ACK))
+        self.assertIn("may stop serving reads", self.answer([], *self.ACK))
         quorum = ['replication = { model = "quorum", quorum.r = 3 }']
-        self.assertIn("may stop writing", self.answer(quorum, *self.SYNC))
+        self.assertIn("may stop accepting writes", self.answer(quorum, *self.SYNC))
 
     def test_a_recommended_design_is_not_refused_too(self):
         text = self.answer(['replication.model = "raft"', 'expect.availability.min = "90%"',
@@ -76,12 +76,12 @@ workload.pace = "closed 20ms"
     def test_a_fault_that_never_fired_was_not_tried(self):
         never = self.crash("n3", "1s").replace(
             'at = "500ms"', 'when = { event = "leader-changed", count = 9 }')
-        self.assertIn("Not tried: a crash", self.answer([never], *self.ACK))
+        self.assertIn("Not tested: a crash", self.answer([never], *self.ACK))
 
     def test_a_crash_of_a_node_that_is_down_was_not_tried(self):
         faults = ('faults.timeline = [{ at = "400ms", do = "power-loss", node = "n3", for = "1s" }, '
                   '{ at = "500ms", do = "crash", node = "n3", for = "100ms" }]')
-        self.assertIn("Not tried: a crash, a network partition", self.answer([faults], *self.ACK))
+        self.assertIn("Not tested: a crash, a network partition", self.answer([faults], *self.ACK))
 
     def test_a_load_that_only_one_design_can_run_keeps_the_other_answers(self):
         text = self.answer([], "--axis", "replication.model=quorum,raft",
@@ -126,13 +126,13 @@ class Command(house.InScratch):
 
     def test_a_design_that_breaks_its_guarantee_is_refused(self):
         data, _ = self.one_run("regular-keys-and-transactions")
-        self.assertIn("defects in 1 of 1 runs", data["refused"][0])
+        self.assertIn("defects in 1 of 1 run", data["refused"][0])
 
     def test_a_year_needs_a_fixed_number_of_copies(self):
         _, data = compare(self.tiny, "--seeds", "1", "--axis",
                           "replication.primary_backup.degrade=shrink", "--a-year",
                           "failures=4,repair=1h,disks=2%,rebuild=6h")
-        self.assertIn("goes on with fewer", data["years"][0])
+        self.assertIn("can continue with fewer", data["years"][0])
 
     def test_a_cell_is_what_its_command_runs(self):
         _, data = compare(self.tiny, *self.AXIS)
@@ -143,8 +143,8 @@ class Command(house.InScratch):
 
     def test_mistakes_are_told_before_anything_runs(self):
         for args, words in [([], "--axis"),
-                            (["--axis", "storage.engine"], "is not an axis"),
-                            ([*self.AXIS, *self.AXIS[:2]], "is an axis twice"),
+                            (["--axis", "storage.engine"], "invalid axis"),
+                            ([*self.AXIS, *self.AXIS[:2]], "duplicate axis"),
                             ([*self.AXIS, "--set", "deployment.password=p"], "no effect"),
                             ([*self.AXIS, "--best", "speed"], "write_p99"),
                             ([*self.AXIS, "--where", "speed<1"], "write_p99")]:
@@ -156,7 +156,7 @@ class Command(house.InScratch):
         path = "scenarios/questions/lease-clocks.toml"
         _, data = compare(path, "--seeds", "1")
         self.assertIn("linearizable", data["needs"])
-        self.assertRegex(data["head"], "^Take strong: only this design meets what you need.")
+        self.assertRegex(data["head"], "^Recommended: strong. No other design meets the requirements.")
         self.assertEqual(data["best"][0], "read_p50")
         _, data = compare(path, "--seeds", "1", "--where", "lost_acks==0")
         self.assertEqual(data["needs"], ["lost_acks==0"])
@@ -168,14 +168,14 @@ class Command(house.InScratch):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertNotIn("Held in", done.stdout)
         self.assertNotIn("acknowledged writes lost", done.stdout)
-        self.assertRegex(done.stdout, r"Not checked in any run:\s+no\s+acknowledged\s+write")
+        self.assertRegex(done.stdout, r"Not checked in any run:\s+durability")
         data = json.loads(house.wringer(*words, "--json").stdout)
         self.assertEqual(set(data["cells"][0]["guarantees"].values()), {".."})
 
     def test_an_axis_without_effect_is_named(self):
         done, data = compare(self.tiny, *self.AXIS, "--axis", "storage.lsm.bloom_bits=0,10")
         self.assertEqual(done.stderr.count("these options have no effect"), 1, done.stderr)
-        self.assertEqual([note.split()[0] for note in data["notes"] if "changed nothing" in note],
+        self.assertEqual([note.split()[0] for note in data["notes"] if "had no effect in these runs" in note],
                          ["storage.lsm.bloom_bits"])
 
     def test_scans_count_in_the_throughput(self):
@@ -186,7 +186,7 @@ class Command(house.InScratch):
 
     def test_a_need_excludes_what_breaks_it(self):
         _, data = compare(self.tiny, *self.AXIS, "--where", "write_p50<1ns")
-        self.assertEqual(data["head"], "No design meets what you need.")
+        self.assertEqual(data["head"], "No design meets the requirements.")
 
 
 class Advice(unittest.TestCase):
@@ -199,14 +199,14 @@ class Advice(unittest.TestCase):
 
     def test_what_a_power_loss_takes_is_not_recommended_without_a_power_loss(self):
         data = self.answer("group-commit", "--seeds", "6")
-        self.assertRegex(data["head"], "^Take group. It may lose .* after the loss of a disk. (The cost.*)?Not tried: a crash")
+        self.assertRegex(data["head"], "^Recommended: group. It may lose .* after a disk failure. (Trade-off.*)?Not tested: a crash")
         self.assertRegex(data["riskier"][0], "^interval may lose .* after a power loss")
         self.assertIn("a power loss", data["tested"][-1])
 
     def test_clusters_that_stay_dead_are_out(self):
         data = self.answer("three-or-five", "--seeds", "6")
-        self.assertRegex(data["head"], "^Take nodes 5: only this design meets what you need.")
-        self.assertIn("did not serve again in 6 of 6 runs", data["refused"][0])
+        self.assertRegex(data["head"], "^Recommended: nodes 5. No other design meets the requirements.")
+        self.assertIn("did not recover in 6 of 6 runs", data["refused"][0])
 
     def test_quorums_without_overlap_are_out(self):
         data = self.answer("quorum-sizes", "--seeds", "6")
@@ -254,7 +254,7 @@ class Cases(house.InScratch):
         _, data = compare(path, "--seeds", "6", "--where", "write_p50<1s")
         self.assertEqual(data["needs"], ["lost_acks==0", "write_p50<1s"])
         self.assertIn("async: acknowledged writes were lost in 6 of 6 runs", data["refused"])
-        self.assertNotIn("async", re.split(r"[.:]", data["head"])[0].replace("semi-sync", ""))
+        self.assertNotIn("async", data["head"].split(".")[0].replace("semi-sync", ""))
 
     def test_a_quorum_without_anti_entropy_is_not_dead(self):
         done = house.wringer(
@@ -270,7 +270,7 @@ class Cases(house.InScratch):
     def test_an_isolation_level_that_loses_money_is_out(self):
         _, data = compare("scenarios/questions/isolation.toml", "--seeds", "1")
         self.assertEqual(data["needs"], ["lost_acks==0", "sums"])
-        self.assertIn('read-committed: "accounts keep their sum" failed in 1 of 1 runs', data["refused"])
+        self.assertIn("read-committed: total balance was violated in 1 of 1 run", data["refused"])
         self.assertNotIn("read-committed", data["head"])
 
     def test_only_a_need_that_allows_losses_allows_lost_money(self):
@@ -285,9 +285,9 @@ class Cases(house.InScratch):
         for_good = FAILOVER.replace(', for = "1s"', "").replace('"3s"', '"5s"')
         _, data = compare(self.write("for-good.toml", for_good), "--seeds", "1",
                           "--axis", "cluster.nodes=2,3", "--a-year", RATES)
-        self.assertRegex(data["head"], "^Take nodes 3: only this design")
+        self.assertRegex(data["head"], "^Recommended: nodes 3. No other design")
         self.assertIn("writes succeeded from 1 s to", data["refused"][0])
-        self.assertEqual(data["years"][0], "nodes 2: not known: the cluster did not serve again.")
+        self.assertEqual(data["years"][0], "nodes 2: no estimate: the cluster did not recover.")
 
     def test_a_primary_that_fails_late_and_is_not_replaced_is_out(self):
         crash, cut = 'do="crash",node="n1"', 'do="partition",isolate="n1"'
@@ -300,12 +300,12 @@ class Cases(house.InScratch):
                 "--set", f'faults.timeline.a={{at="{at}",{fault}}}',
                 "--axis", "replication.primary_backup.failover=none,fenced")
             self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True])
-            self.assertIn("none: did not serve again", data["refused"][0])
+            self.assertIn("none: did not recover", data["refused"][0])
 
     def test_an_unsynced_wal_is_riskier_although_both_designs_may_lose_writes(self):
         _, data = compare(self.tiny, "--seeds", "1", "--axis", "wal.sync=none,group",
                           "--set", "replication.primary_backup.ack=async")
-        self.assertRegex(data["head"], "^Take group")
+        self.assertRegex(data["head"], "^Recommended: group")
         self.assertRegex(data["riskier"][0], "^none .* a power loss")
 
     def test_stale_scans_are_stale_reads(self):
@@ -331,7 +331,7 @@ class Cases(house.InScratch):
             "--set", "workload.retries=0", "--set", "workload.timeout=100ms",
             "--set", 'faults.timeline.f={at="500ms",do="link",from="clients",to="all",loss="10%"}',
             "--where", "write_p99<50ms", "--axis", "storage.engine=memory")
-        self.assertIn("write_p99<50ms failed", "".join(data["refused"]))
+        self.assertIn("write_p99<50ms was not met", "".join(data["refused"]))
 
     def test_the_end_of_the_load_does_not_shorten_an_outage(self):
         def late(more):
@@ -371,7 +371,7 @@ class Cases(house.InScratch):
     def test_raft_with_two_voters_is_riskier(self):
         _, data = compare(self.tiny, "--seeds", "1", "--set", "replication.model=raft",
                           "--set", "run.length=1s", "--axis", "cluster.nodes=2,3")
-        self.assertRegex(data["head"], "^Take nodes 3")
+        self.assertRegex(data["head"], "^Recommended: nodes 3")
         self.assertRegex(data["riskier"][0], "^nodes 2 may stay down permanently")
 
     def test_a_design_that_no_fault_hit_does_not_win_without_a_remark(self):
@@ -396,8 +396,8 @@ class Cases(house.InScratch):
     def test_a_broken_lock_is_out(self):
         done, data = compare("scenarios/gallery/lock-without-fencing.toml", "--seeds", "1",
                              "--axis", "workload.fencing=false,true")
-        self.assertRegex(data["head"], "^Take fencing: only this design")
-        self.assertIn('"a lock has only one user" failed', data["refused"][0])
+        self.assertRegex(data["head"], "^Recommended: fencing. No other design")
+        self.assertIn("lock fencing was violated", data["refused"][0])
         self.assertEqual(done.returncode, 0, "it is no defect")
 
     def test_a_check_of_run_counts_although_the_table_does_not_list_it(self):
@@ -439,7 +439,7 @@ class Cases(house.InScratch):
                               "--axis", "replication.primary_backup.ack=semi-sync",
                               "--a-year", RATES, *(f"--set={one}" for one in settings))
             return data["years"][0]
-        self.assertIn("a year without writes", year())
+        self.assertIn("of write downtime per year", year())
         self.assertIn("had not ended", year("replication.primary_backup.failover_timeout=60s"))
         self.assertIn("may have returned", year("faults.timeline.crash.for=100ms"))
         self.assertIn("guarantees none", year("replication.primary_backup.failover=unfenced"))
@@ -448,14 +448,14 @@ class Cases(house.InScratch):
         late = FAILOVER.replace('for = "1s"', 'for = "3900ms"').replace('"3s"', '"5s"')
         _, data = compare(self.write("late.toml", late), "--seeds", "1",
                           "--axis", "cluster.nodes=2,3")
-        self.assertNotIn("did not serve again", " ".join(data["refused"]))
+        self.assertNotIn("did not recover", " ".join(data["refused"]))
         # It does not waive an outage that began long before it.
         for_good = FAILOVER.replace(', for = "1s"', "").replace('"3s"', '"9s"')
         _, data = compare(
             self.write("for-good.toml", for_good), "--seeds", "1", "--set",
             'faults.timeline.x={at="8s",do="pause",node="all",for="100ms"}',
             "--axis", "cluster.nodes=2,3")
-        self.assertIn("did not serve again", " ".join(data["refused"]))
+        self.assertIn("did not recover", " ".join(data["refused"]))
 
     def test_a_power_loss_shows_what_the_design_already_said(self):
         text = pathlib.Path(house.SOURCE, "scenarios/questions/group-commit.toml").read_text()
@@ -465,13 +465,13 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
 [matrix]"""
         path = self.write("power.toml", text.replace("[matrix]", power))
         _, data = compare(path, "--seeds", "6")
-        self.assertRegex(data["head"], "^Take group")
+        self.assertRegex(data["head"], "^Recommended: group")
         self.assertRegex(" ".join(data["refused"]), "interval: acknowledged writes were lost in")
 
     def test_a_time_limit_of_the_clients_is_no_failover(self):
         path = self.write("failover.toml", FAILOVER)
         _, data = compare(path)
-        self.assertIn("a time limit of the clients may hide one", data["head"])
+        self.assertIn("the client timeout may hide one", data["head"])
         self.assertIn("workload.timeout", " ".join(data["notes"]))
         # Clients that ask again soon show the election.
         _, data = compare(path, "--set", "workload.timeout=50ms",
@@ -479,7 +479,7 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
         self.assertRegex(data["head"], r"^No recommendation .* without pauses: election 150ms..300ms")
         _, data = compare(path, "--set", "workload.timeout=50ms", "--set", "workload.retries=30", "--set",
                           'faults.timeline.p={at="2500ms",do="pause",node="leader",for="50ms"}')
-        self.assertRegex(data["head"], r"^Take election 150ms..300ms\. Not tried")
+        self.assertRegex(data["head"], r"^Recommended: election 150ms..300ms\. Not tested")
         for harmless in ('do="pause",node="c1",for="50ms"', 'do="pause",node="leader",for="1us"',
                          'do="pause",node="followers",for="50ms"',
                          'do="slow-disk",node="leader",factor=2,for="1ms"'):
@@ -519,9 +519,9 @@ workload = { clients = 3, pace = "closed 1ms" }
                 "--set", "workload.pace=closed 20ms"]
         for seed in ("1", "101"):
             _, data = compare(*args, "--first-seed", seed)
-            self.assertRegex(data["head"], r"^Take nodes 3\.")
+            self.assertRegex(data["head"], r"^Recommended: nodes 3\.")
             self.assertNotIn("nodes 4", [answer["cell"] for answer in data["answers"]])
-        self.assertRegex(compare(*args, "--a-year", RATES)[1]["head"], r"^Take nodes 5\.")
+        self.assertRegex(compare(*args, "--a-year", RATES)[1]["head"], r"^Recommended: nodes 5\.")
 
     def test_fast_clients_do_not_hide_a_slow_one(self):
         _, data = compare(
@@ -545,7 +545,7 @@ workload = { clients = 3, pace = "closed 1ms" }
         self.assertEqual(shares, sorted(shares), "each node more gives more nines")
         _, data = compare(self.tiny, "--axis", "cluster.nodes=3,5", "--seeds", "1",
                           "--set", "faults.timeline=[]", "--a-year", RATES)
-        self.assertIn("not known: each run must have exactly one fault", data["years"][0])
+        self.assertIn("no estimate: each run must have exactly one fault", data["years"][0])
         done = house.wringer("compare", path, "--a-year", "failures=4")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("\"repair\" is missing", done.stderr)
@@ -557,12 +557,12 @@ class EngineersAdvice(unittest.TestCase):
     def test_an_anomaly_outweighs_latency(self):
         _, data = compare("scenarios/questions/isolation.toml", "--seeds", "1",
                           "--set", "workload.mix.multi=1", "--set", "run.length=1s")
-        self.assertRegex(data["head"], "^Take serializable")
+        self.assertRegex(data["head"], "^Recommended: serializable")
         self.assertRegex(data["riskier"][0], "^snapshot .*write skew")
 
     def test_downtime_outweighs_a_risk_that_needs_an_operator(self):
         _, data = compare("scenarios/questions/second-region.toml", "--seeds", "1", "--a-year", RATES)
-        self.assertRegex(data["head"], "^Take semi-sync.*an operator command.* h with sync")
+        self.assertRegex(data["head"], "^Recommended: semi-sync.*an operator command.* h with sync")
 
     def test_a_witness_leaves_one_copy_only_while_a_node_is_down(self):
         _, data = compare("scenarios/questions/nines-a-year.toml", "--seeds", "1", "--a-year", RATES,

@@ -26,7 +26,7 @@ MISTAKES = {
         ["safety/wrong-echo", r"c1 sent `echo echo \"Please echo 1\"` to n1"]),
     "gossip is sent once": Mistake(
         2, "values=sorted(missing))\n", "values=sorted(missing))\n            missing.clear()\n", 1,
-        ["safety/lost-ack", r"sent `broadcast message (\d+)`.*final read, and it lacks \1\."]),
+        ["safety/lost-ack", r"sent `broadcast message (\d+)`.*final read does not contain \1\."]),
     "a message for each value": Mistake(
         2, 'if missing:\n            node.send(neighbour, "gossip", values=sorted(missing))',
         'for value in sorted(missing):\n            node.send(neighbour, "gossip", values=[value])', 0,
@@ -42,12 +42,12 @@ MISTAKES = {
         4, "    waiting.append((stamp[1], request, execute(data, request)))",
         '    if request["type"] != "read":\n        return node.reply(request, **execute(data, request))\n'
         "    waiting.append((stamp[1], request, execute(data, request)))", 1,
-        ["safety/non-linearizable", "pause on", "becomes leader", r"answered `(write|cas)_ok`"]),
+        ["safety/non-linearizable", "pause on", "becomes leader", r"returned `(write|cas)_ok`"]),
     "a read that does not wait": Mistake(
         4, "    stamp[1] += 1\n",
         '    if request["type"] == "read":\n        return node.reply(request, **execute(data, request))\n'
         "    stamp[1] += 1\n", 1,
-        ["safety/non-linearizable", "becomes leader", "answered `read_ok"]),
+        ["safety/non-linearizable", "becomes leader", "returned `read_ok"]),
     "no takeover": Mistake(
         4, "        change([])", "        pass", 2, ["expectation/exercise-limits", "of the requests were served"]),
     "waiting requests are refused": Mistake(
@@ -60,7 +60,7 @@ MISTAKES = {
         4, 'if wanted != config["backups"]:', "if False:", 3, ["expectation/exercise-limits", "EXPECTATION"]),
     "the service keeps the data": Mistake(
         4, "    stamp[1] += 1\n", '    stamp[1] += 1\n    node.call("lin-kv", "write", lambda _: None, key="data", value=data)\n', 1,
-        ["the nodes keep the data themselves"]),
+        ["too many writes to services"]),
     "only the newline is checked": Mistake(
         5, ' or line[:8] != checksum(line[8:-1]):', ":", 1, ["liveness/halt", "DecodeError"]),
     "recovery writes the log anew": Mistake(
@@ -78,32 +78,32 @@ MISTAKES = {
         5, "        os.ftruncate(self.file, end)\n", "", 0, ["safety/non-linearizable", "power-loss on n1"]),
     "a vote that is not synced": Mistake(
         6, "        self.disk.sync()  # before anybody hears of the vote\n", "", 2,
-        ["safety/disagreement", r"the vote of n\d in term \d+ has two values", "power-loss on",
-         "first wrong step .* synced before it was announced"]),
+        ["safety/disagreement", r"the vote of n\d in term \d+ has conflicting values", "power-loss on",
+         "first incorrect step .* synced before it was announced"]),
     "a vote that is not recovered": Mistake(
         6, 'self.term, self.voted_for = record["term"], record["voted_for"]', 'self.term = record["term"]', 6,
-        ["safety/disagreement", "first wrong step .* has already voted for .* is it recovered"]),
+        ["safety/disagreement", "first incorrect step .* has already voted for .* is it recovered"]),
     "a truncation that is not recovered": Mistake(
         6, 'self.entries[record["index"]:] = record["entries"]', 'self.entries += record["entries"]', 7,
         ["safety/disagreement", "the committed entry at index"]),
     "a vote that counts twice": Mistake(
         6, "self.votes.add(voter)", "self.votes.add((voter, len(self.votes)))", 8,
-        ["the leader of term \\d+ has two values", "Rule: a leader needs granted votes"]),
+        ["the leader of term \\d+ has conflicting values", "Rule: a leader needs granted votes"]),
     "a commit of an older term": Mistake(
         6, 'if self.entries[index]["term"] == self.term:', "if True:", 3,
-        ["safety/disagreement", r"the committed entry at index \d+ has two values",
+        ["safety/disagreement", r"the committed entry at index \d+ has conflicting values",
          r"the leader of term (\d+) commits up to an entry of term (?!\1\b)", "Rule: a leader counts replicas only for entries of its own"]),
     "a stale leader that reads": Mistake(
         6, "        # A read goes through the log too: that proves that this node still leads.\n",
         '        if request["type"] == "read" and self.entries[self.applied]["term"] == self.term:\n'
         "            return node.reply(request, **execute(self.data, request))\n", 4,
-        ["safety/non-linearizable", "becomes leader", "answered `read_ok", "Rule: a leader responds to a write or a read only"]),
+        ["safety/non-linearizable", "becomes leader", "returned `read_ok", "Rule: a leader responds to a write or a read only"]),
     "entries that are not synced": Mistake(
         6, "        self.disk.sync()  # before the entries count for a majority\n", "", 2,
-        ["safety/disagreement", "the committed entry at index", "power-loss on", "first wrong step .* the entry synced"]),
+        ["safety/disagreement", "the committed entry at index", "power-loss on", "first incorrect step .* the entry synced"]),
     "a late message cuts the log": Mistake(
         6, 'if index > self.last_index() or self.entries[index]["term"] != entry["term"]:', "if True:", 5,
-        ["safety/|liveness/halt", "did it delete the later entries", r"The message behind it: .* `append_entries`"]),
+        ["safety/|liveness/halt", "did it delete the later entries", r"Triggering message: .* `append_entries`"]),
     "a vote for a log that is behind": Mistake(
         6, " and up_to_date\n", "\n", 3, ["liveness/unserved|the committed entry at index",
                                          "Rule: a node votes only for a log", "received `request_vote`"]),

@@ -106,7 +106,7 @@ class Course(house.InScratch):
         other = self.in_other_style(edited(self.folder, "raft.py", "import random", "import random"))
         for program, field in ((COURSE / "solutions" / "raft.py", "prev_index"), (other, "prevLogIndex")):
             html = self.html_of(program)
-            for words in ("Raft: no wrong step found", f"previous index = `{field}`"):
+            for words in ("Raft: no incorrect step found", f"previous index = `{field}`"):
                 self.assertTrue(words in html, words)
             self.assertFalse("its rules are not checked" in html)
 

@@ -105,8 +105,8 @@ class CrashcheckOfAScenario(house.InScratch):
         done, text = self.check("--runs", "40")
         self.assertEqual(done.returncode, 0, text)
         self.assertRegex(text, r"PASS   20 crash points, \d+ distinct states, "
-                               r"0 violations\n +\d+ more crash points in "
-                               r"recoveries\n +sampled: the disks changed "
+                               r"0 violations\n +\d+ more crash points? during "
+                               r"recovery\n +sampled: the disks changed "
                                r"[\d,]+ times\n +not tried: [\d,]+ more states")
 
     def test_limits_of_time_do_not_apply(self):
@@ -124,8 +124,8 @@ class CrashcheckOfAScenario(house.InScratch):
         path = self.write("reads.toml", house.READ_ONLY)
         done = wringer("crashcheck", path, "--runs", "5", "--out", self.results)
         self.assertEqual(done.returncode, 4, done.stdout)
-        self.assertIn("inconclusive: 5 of 5 runs; checks: none of them had "
-                      "anything to check", done.stdout)
+        self.assertIn("inconclusive: 5 of 5 runs; checks: no check had "
+                      "any data to verify", done.stdout)
         done = wringer("crashcheck", path, "--runs", "5", "--json")
         self.assertIs(json.loads(done.stdout)["passed"], False)
 

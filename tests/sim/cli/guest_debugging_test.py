@@ -107,7 +107,7 @@ class Crashes(Programs):
         output = self.call(0, "replay", self.latest(), "--gdb", typed="print (long) answer\nthread apply all bt\n")
         for part in ["terminated with signal SIGSEGV", r"#0 .*crash::Dereference ?\(", "crash::Sleeper", r"\$1 = 42"]:
             self.assertRegex(output, part)
-        self.assertNotIn("nothing broken", output)
+        self.assertNotIn("no violations", output)
 
     def test_the_shell_opens_on_the_node_that_crashed(self):
         self.finding()
@@ -189,7 +189,7 @@ class Stops(Programs):
         self.assertIn("--pcap", self.replay(2, "--pcap", "/no/such/directory/file"))
         down = '{ at = "100ms", do = "crash", node = "n1", for = "500ms" }'
         self.assertIn("n1 is down at 0.2", self.replay(2, "--stop-at", "200ms", "--node", "n1", "--gdb", faults=down))
-        self.assertIn("need nodes that are programs", self.call(2, "run", self.tiny, "--pcap", self.path("p")))
+        self.assertIn("require a scenario that runs programs", self.call(2, "run", self.tiny, "--pcap", self.path("p")))
 
 
 class Traces(Programs):
@@ -300,7 +300,7 @@ class StrippedGo(Programs):
         scenario = self.scenario("test {node} = n1 && exec DEBUGGEE retry; exec sleep 99", stall, program=self.program)
         self.call(0, "replay", scenario, "--seed", "1", "--stop-at", "100ms")
         self.assertRegex(self.read(self.results + "/stopped/n1.*.stacks").decode(),
-                         r"held by a fault\n  #0  main.\(\*Log\).Append .*\n  #1  main.retry ")
+                         r"paused by a fault\n  #0  main.\(\*Log\).Append .*\n  #1  main.retry ")
 
 
 if __name__ == "__main__":

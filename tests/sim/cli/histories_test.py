@@ -60,8 +60,8 @@ class Histories(house.InScratch):
 
     def test_the_answer_of_a_transaction_must_match_its_call(self):
         append = "[[:append :x 1]]"
-        self.expect(REFUSED, edn(("txn", append, "[[:r :x []]]")), says="lacks a write")
-        self.expect(REFUSED, edn(("txn", append, f"{append} :key 1")), says=":key of this")
+        self.expect(REFUSED, edn(("txn", append, "[[:r :x []]]")), says="is missing a write")
+        self.expect(REFUSED, edn(("txn", append, f"{append} :key 1")), says="different :key")
         self.expect(REFUSED, edn(("txn", "[[:write :x 1]]", "[[:write :x nil]]")),
                     "--model", "multi-register", says="that was called")
 
@@ -79,7 +79,7 @@ class Histories(house.InScratch):
                                   ("read", "nil", "{0 100}")), *bank)
         transfer = {"from": 0, "to": 1, "amount": 5}
         self.expect(PASS, jepsen_json(("read", None, {0: 100}), ("transfer", transfer, transfer),
-                                      ("read", None, {0: 95, 1: 5})), *bank, says="takes as empty")
+                                      ("read", None, {0: 95, 1: 5})), *bank, says="assumed to be empty")
 
     def test_transactions_may_be_pairs_of_key_and_steps(self):
         for model, write, seen, other in (("list-append", "append", "[1]", "[]"),
@@ -113,6 +113,15 @@ class Histories(house.InScratch):
         self.expect(INCONCLUSIVE, edn(*counter, ("read", "nil", 6)), "--model", "counter",
                     says="--initial 5")
         self.expect(FAIL, edn(*counter, ("read", "nil", 5)), "--model", "counter")
+
+    def test_the_last_line_names_the_failure(self):
+        adds = [("add", 1, 1), ("add", 2, 2)]
+        self.expect(FAIL, edn(*adds, ("read", "nil", 7)), "--model", "counter", says="FAIL impossible counter value")
+        self.expect(FAIL, edn(*adds, ("read", "nil", 1)), "--model", "counter", says="FAIL stale read")
+
+    def test_a_mutex_is_explained_as_a_lock(self):
+        self.expect(FAIL, edn(("acquire", "nil", "nil"), ("acquire", "nil", "nil")), "--model", "mutex",
+                    says="should not have succeeded: the lock was held.")
 
     def test_a_failure_that_no_initial_value_explains_is_reported(self):
         stale = edn(("read", "nil", 0), ("write", 4, 4), ("read", "nil", 0))

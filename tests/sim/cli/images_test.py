@@ -148,11 +148,11 @@ echo "<$(id -un) $(stat -c %U /data)>"; setpriv --reuid=0 id || echo "<stays app
                               ({"image": self.image("two.tar", Volumes={"/a": {}, "/b": {}})}, "set `volume`"),
                               ({"image": image, "command": ["absent"], "ready": {"port": 1}}, 'cannot execute "absent"'),
                               ({"image": image, "user": "absent"}, 'no user "absent"'),
-                              ({"image": image, "mounts": ["absent:/a"]}, "there is no file or directory"),
+                              ({"image": image, "mounts": ["absent:/a"]}, "file or directory not found"),
                               ({"image": image, "mounts": ["tiny.toml:/data/a"]}, "would hide a mount"),
                               ({"image": image, "mounts": ["a:/b:ro"]}, "invalid mount"),
-                              ({"image": image, "volume": "/proc/1"}, "nothing can be mounted"),
-                              ({"run": IDLE, "user": "app"}, "`user` needs an image")):
+                              ({"image": image, "volume": "/proc/1"}, "invalid mount point"),
+                              ({"run": IDLE, "user": "app"}, "`user` requires an image")):
             with self.subTest(message):
                 self.assertIn(message, self.run_text(2, guests("db", **keys)))
 
@@ -193,7 +193,7 @@ class Elsewhere(WithImages):
         capsule, = pathlib.Path(self.latest()).glob("findings/*/capsule.toml")
         capsule.write_text(capsule.read_text().replace("sse4_2", "sse4_2 sse9"))
         said = self.call(3, "replay", self.latest(), cwd=self.path("ci"))
-        for words in ("app/__pycache__ did not exist", "app/ had other entries", "app/settings.py is not the file", "features: sse9"):
+        for words in ("app/__pycache__ did not exist", "app/ had different entries", "app/settings.py has changed since", "features: sse9"):
             self.assertIn(words, said)
         self.assertIn("does not replay here", self.call(3, "bundle", self.latest(), cwd=self.path("ci")))
 
@@ -212,7 +212,7 @@ class Elsewhere(WithImages):
         shutil.rmtree(self.path("ci"))
         shutil.rmtree(self.path("cache"))
         said = self.call(1, "replay", "b.tar.zst", "--no-keep", "--cause-runs", "0")
-        self.assertIn("the digest agree", said)
+        self.assertIn("and the final digest", said)
         self.assertNotIn("warning", said)
         root, = pathlib.Path(self.path("cache")).glob("trees/*/root")
         self.assertEqual((root / "project/app/unread").read_bytes(), bytes(8))
@@ -253,7 +253,7 @@ class FromCompose(WithImages):
         said = self.call(0, "init", "--from", "config.json", "--keep-secrets")
         self.assertIn("db: privileged: not supported", said)
         self.assertIn("docker save -o images/db-1.tar db:1", said)
-        self.assertIn("exists already", self.call(2, "init", "--from", "config.json"))
+        self.assertIn("already exists", self.call(2, "init", "--from", "config.json"))
         os.mkdir(self.path("images"))
         self.image("images/db-1.tar")
         with open(self.path("first.toml"), "a", encoding="utf-8") as scenario:
@@ -299,7 +299,7 @@ case "$*" in
   *) exit 1 ;;
 esac"""), 0o755)
         done = house.wringer("init", "--from", "compose.yaml", cwd=self.folder, env={"PATH": self.path("bin")})
-        self.assertIn("tests: left out, because its profile", done.stdout, done.stderr)
+        self.assertIn("tests: skipped, because its profile", done.stdout, done.stderr)
 
 
 if __name__ == "__main__":

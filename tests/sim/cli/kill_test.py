@@ -167,12 +167,12 @@ class KilledRun(InScratch):
             self.kill_workers(process, 2)
             out = process.communicate(timeout=600)[0]
             self.assertEqual(process.returncode, 5, out)
-            self.assertIn("killed from outside twice", out)
+            self.assertIn("killed externally twice", out)
 
     def test_one_kill_does_not_change_a_score(self):
         process = self.start("score", "--mutant", "wal_ack_before_sync", "--runs", "1")
         self.kill_workers(process, 1)
-        self.assertIn("0 of 1 runs without a mutant failed", process.communicate()[0])
+        self.assertIn("0 of 1 run without a mutant failed", process.communicate()[0])
 
     def test_one_kill_does_not_change_a_shrunk_file(self):
         texts = []

@@ -37,9 +37,9 @@ def result(report):
                      "the reader's own write")
     back = checks.get("monotonic-reads", {"violations": 0})
     if back["violations"] and not lost["violations"]:
-        words.append(f"{back['violations']:,} go back in time")
+        words.append(f"{back['violations']:,} are non-monotonic")
     if report["verdict"]["violation"].startswith("liveness/"):
-        words.append("the cluster does not serve again")
+        words.append("the cluster does not recover")
     return ", ".join(words)
 
 

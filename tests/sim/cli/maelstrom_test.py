@@ -82,7 +82,7 @@ WORKLOADS = [
     ("-w unique-ids --nemesis crash", "unique_ids.py", "✓ unique ids",
      ("-{start}-", "-"), r"sent `generate` to (n\d).* crash on \1|crash on.*sent `generate`.*safety/duplicate-id"),
     (f"-w g-set --recovery 1s {NETWORK}", "g_set.py", "✓ final sets",
-     ("node.peers:", "node.peers[:1]:"), r"sent `add element (\d+)`.*lacks \1\..*safety/lost-ack"),
+     ("node.peers:", "node.peers[:1]:"), r"sent `add element (\d+)`.*does not contain \1\..*safety/lost-ack"),
     (f"-w g-counter --recovery 1s {NETWORK}", "counter.py", "✓ final sums",
      ("name = node.id + ", "name = "), r"sent `add delta.*sent `read`.*safety/wrong-sum"),
     ("-w kafka --latency 5 --key-count 2", "kafka.py", "✓ logs and offsets",
@@ -131,8 +131,8 @@ class Maelstrom(house.InScratch):
 
     def test_each_nemesis_has_an_effect(self):
         for nemesis, kind, effect in (
-                ("partition", "partition", "stopped"), ("one-way", "partition", "stopped"),
-                ("loss", "link", "lost"), ("duplicate", "link", "doubled"), ("delay", "link", "delayed"),
+                ("partition", "partition", "dropped"), ("one-way", "partition", "dropped"),
+                ("loss", "link", "lost"), ("duplicate", "link", "duplicated"), ("delay", "link", "delayed"),
                 ("stragglers", "link", "delayed"), ("pause", "pause", "was paused")):
             with self.subTest(nemesis):
                 said = self.maelstrom(0, SOLUTIONS + "counter.py", "-w pn-counter --node-count 2 --time-limit 8 "
@@ -152,10 +152,10 @@ class Maelstrom(house.InScratch):
         self.assertIn("✓ linearizable", self.call(0, "check", self.path("history.json")))
         self.call(0, "verify", scenario)
         for setting, words in (
-                ("workload.script.0.do=scan", "lin-kv has no such operation"),
-                ("workload.script.0.client=2", "there is no such client"),
-                ("workload.script.0.id=2", "another operation has this id"),
-                ("maelstrom.consistency=serializable", "only transactions"),
+                ("workload.script.0.do=scan", "lin-kv does not support this operation"),
+                ("workload.script.0.client=2", "unknown client"),
+                ("workload.script.0.id=2", "duplicate operation id"),
+                ("maelstrom.consistency=serializable", "requires a transactional workload"),
                 ("replication.model=raft", "unknown key")):
             self.assertIn(words, self.call(2, "run", scenario, "--set", setting))
 
@@ -165,15 +165,15 @@ class Maelstrom(house.InScratch):
             '        if request["type"] == "cas":\n            return node.refuse(request, 10, "not yet")\n'
             '        if request["type"] != "read":\n')
         said = self.maelstrom(1, refusing, "-w lin-kv --node-count 1 --time-limit 1 --rate 20 --seed 1 --no-keep")
-        self.assertRegex(said, "liveness/unserved.*n0 answered `cas` with.*not yet")
+        self.assertRegex(said, "liveness/unserved.*n0 responded to `cas` with.*not yet")
 
     def test_a_node_must_serve_again_even_if_the_load_saw_too_little_of_it(self):
         judge = f"{house.SOURCE}/tests/sim/judge"
         options = f"{judge}/node.py BUG --folder {judge} -w lin-kv --nodes n1,n2,n3 --time-limit 2 --seed 1 --no-keep --cause-runs 0"
         crash = ("--set", 'faults.timeline=[{ at = "50ms", do = "crash", node = "n3", for = "50ms" }]')
         said = self.maelstrom(1, "/usr/bin/python3", options.replace("BUG", "follower-refuses"), *crash)
-        self.assertRegex(said, "liveness/not-ready.*n3 fails reads, which 3 nodes serve in a run without faults")
-        for bug, words in (("follower-flaky", "n3 fails 50 of 100"), ("follower-slow", "n3 needs 30")):
+        self.assertRegex(said, "liveness/not-ready.*n3 fails reads; nodes that serve them: [0-2], versus 3 in a run without faults")
+        for bug, words in (("follower-flaky", "n3 fails 50 of 100"), ("follower-slow", "n3 takes 30")):
             self.assertIn(words, self.maelstrom(1, "/usr/bin/python3", options.replace("BUG", bug), *crash))
         self.maelstrom(0, "/usr/bin/python3", options.replace("BUG", "leader-only"), *crash)
 
@@ -215,7 +215,7 @@ class Maelstrom(house.InScratch):
         said = self.maelstrom(1, program, options, "--log-stderr", "--set", pause % "n0")
         for name in ("n0", "n1", "n2"):
             self.assertRegex(said, rf"{name}(#\d)? [\w. ]*I am {name}")
-        self.assertIn("n0 answered", said)
+        self.assertIn("n0 returned", said)
         capsule = glob.glob(self.results + "/**/capsule.toml", recursive=True)[0]
         replayed = self.call(1, "run", capsule, "--no-keep", "--ledger")
         self.assertIn("pause pause n0", replayed)
@@ -231,7 +231,7 @@ class Maelstrom(house.InScratch):
                  for first in (0, 1)]
         self.call(1, "sweep", *files, "--seeds", "1..1", "-j", "1")
         for first, file in enumerate(files):
-            self.assertRegex(self.call(1, "run", file, "--no-keep", "--ledger"), f"pause n{first} .* n{first} answered")
+            self.assertRegex(self.call(1, "run", file, "--no-keep", "--ledger"), f"pause n{first} .* n{first} returned")
         for capsule in glob.glob(self.results + "/**/capsule.toml", recursive=True):
             with open(capsule, encoding="utf-8") as file:
                 self.assertRegex(file.read(), r'(?s)first_node = (\d).*"n\1"')
@@ -240,12 +240,12 @@ class Maelstrom(house.InScratch):
         shutil.copy(course_mistakes.COURSE / "node.py", self.folder)
         program = self.write("bounce.py", BOUNCE)
         options = "-w echo --node-count 2 --time-limit 20 --seed 1 --no-keep"
-        self.assertRegex(self.maelstrom(1, program, options), r"a storm of \d{3} messages.*`ball`.*between n0 and n1")
+        self.assertRegex(self.maelstrom(1, program, options), r"FAIL\s+safety/always: message storm: .* \d{3} messages.*`ball`.*between n0 and n1")
         self.assertRegex(self.maelstrom(4, program, options, "--set", "run.limits.events=1000"),
                          r"traffic of \d+ messages, \d+ were `ball`, most of them between n0 and n1")
 
     def test_each_message_has_an_id(self):
-        self.assertRegex(self.script(1, 'echo "$line" >&2; exit 3'), r'after: \{"id":\d+,"src":"c1"')
+        self.assertRegex(self.script(1, 'echo "$line" >&2; exit 3'), r'after printing: \{"id":\d+,"src":"c1"')
 
     def test_javascript(self):
         self.maelstrom(0, SOLUTIONS + "js/broadcast.js", f"{SMALL} -w broadcast --recovery 2s {NETWORK}")
@@ -263,13 +263,13 @@ class Maelstrom(house.InScratch):
     def test_a_broken_protocol_is_explained(self):
         for dest, body, words in (
                 ("c1", '{"type":"echo_ok","echo":1}', '"in_reply_to" must be'),
-                ("c1", '{"type":"echo_ok","in_reply_to":1}', '"echo_ok" needs "echo"'),
+                ("c1", '{"type":"echo_ok","in_reply_to":1}', '"echo_ok" requires "echo"'),
                 ("n7", "{}", 'unknown destination "n7"')):
             line = f'{{"src":"n0","dest":"{dest}","body":{body}}}'
             said = self.script(1, f"echo '{line}'")
             for part in ("safety/malformed-message", line, words):
                 self.assertIn(part, said)
-        self.assertIn("exited with code 3 after: oops", self.script(1, "echo oops >&2; exit 3"))
+        self.assertIn("exited with code 3 after printing: oops", self.script(1, "echo oops >&2; exit 3"))
         self.assertIn("liveness/no-answer", self.script(1, ""))
         mute = self.write("mute.sh", "exec cat >/dev/null\n")
         self.assertRegex(self.maelstrom(1, mute, "-w echo --node-count 1 --no-keep"), "flush.*safety/no-init")
@@ -288,15 +288,16 @@ for line in sys.stdin:
 
     def test_an_exception_is_shown_whether_or_not_it_ends_the_program(self):
         error = "echo 'TypeError: no body' >&2; echo '    at handle (a.js:1:2)' >&2; echo 'Node.js v20' >&2"
-        self.assertIn("exited with code 1 after: TypeError: no body", self.script(1, error + "; exit 1"))
+        self.assertIn("exited with code 1 after printing: TypeError: no body", self.script(1, error + "; exit 1"))
         self.assertRegex(self.script(1, error), "exception n0 logged at .*: TypeError: no body")
 
     def test_wrong_options_have_a_remedy(self):
         echo = SOLUTIONS + "echo.py"
         for program, options, words in (
-                ("absent.py", "-w echo", "there is no file"), ("README.md", "-w echo", "chmod"),
+                ("absent.py", "-w echo", "file not found"), ("README.md", "-w echo", "chmod"),
                 (echo, "-w brodcast", "broadcast"), (echo, "-w echo --concurrency many", "2n"),
-                (echo, "-w echo --nemesis fire", "partition"), (echo, "-w echo --max-latency 1s", "stable latency"),
+                (echo, "-w echo --nemesis fire", "partition"), (echo, "-w echo --max-latency 1s", "latency limits require"),
+                (echo, "-w broadcast --max-msgs-per-op 0.1", 'expected a non-negative integer, got "0.1"'),
                 (echo, "-w txn-list-append --consistency-models strong", "read-committed")):
             self.assertIn(words, self.maelstrom(2, program, options))
 
@@ -308,7 +309,7 @@ for line in sys.stdin:
         with open(capsule.replace("capsule.toml", "report.html"), encoding="utf-8") as file:
             page = file.read()
         for part in ("Sequence diagram", "c1 → n0 {&quot;type&quot;:&quot;write&quot;", "fault: power-loss on n0",
-                     "The log of n0", "recovered 0 records", 'class="band"'):
+                     "Log of n0", "recovered 0 records", 'class="band"'):
             self.assertIn(part, page)
         self.assertIn("power-loss on n0", self.call(0, "explain", capsule))
         self.assertRegex(self.call(1, "check", capsule.replace("capsule.toml", "history.jsonl")), r"c\d sent `read key")

@@ -89,12 +89,12 @@ class Streams(InScratch):
         broken = self.write("broken.toml", "format = 1\nname = 3\n")
         for args, message in (
                 (["run", broken], "name"),
-                (["run"], "run needs a scenario"),
+                (["run"], "run requires a scenario"),
                 (["run", self.tiny, "--sed", "1"], 'unknown option "--sed"'),
-                (["run", self.tiny, "--seed", "x"], "is not a seed"),
-                (["scenario", "dump", self.tiny], "has no --json"),
+                (["run", self.tiny, "--seed", "x"], "invalid seed"),
+                (["scenario", "dump", self.tiny], "does not support --json"),
                 (["compare", self.tiny, "--format", "csv"], "be combined"),
-                (["score", "--mutant", "x"], 'no mutant is named "x"')):
+                (["score", "--mutant", "x"], 'unknown mutant "x"')):
             with self.subTest(args):
                 done = wringer(*args, "--json")
                 self.assertEqual(done.returncode, 2, done.stderr)
@@ -128,7 +128,7 @@ class Streams(InScratch):
                 pass
             os.close(main)
             self.assertEqual(child.wait(), 0)
-            story = text.decode().partition("Why that is wrong")[2]
+            story = text.decode().partition("Explanation")[2]
             drawing = story.partition("EXPECTED VIOLATION")[0]
             return max(len(line) for line in drawing.splitlines())
 
@@ -291,7 +291,7 @@ class Options(InScratch):
     def test_a_seed_of_the_environment_is_a_seed(self):
         done = wringer("run", self.tiny, env={"WRINGER_SEED": "zzz"})
         self.assertEqual((done.returncode, done.stdout), (2, ""))
-        self.assertIn('WRINGER_SEED: "zzz" is not a seed', done.stderr)
+        self.assertIn('WRINGER_SEED: invalid seed "zzz"', done.stderr)
         done = wringer("run", self.tiny, env={"WRINGER_SEED": "0x1f"})
         self.assertIn("seed 0x1f", done.stdout)
 
@@ -414,6 +414,19 @@ class Labs(unittest.TestCase):
                         time.sleep(0.1)
                 server.kill()
         self.assertEqual(page, b"page")
+
+    def test_playground_rejects_a_missing_directory(self):
+        done = wringer("playground", "--no-open", "--dir", "/no/such/directory")
+        self.assertEqual((done.returncode, done.stdout), (2, ""))
+        self.assertIn("directory not found: /no/such/directory", done.stderr)
+
+    def test_an_unknown_bucket_says_how_to_list_buckets(self):
+        with tempfile.TemporaryDirectory() as folder:
+            done = wringer("explain", "nope", "--out", "saved", cwd=folder)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn('"nope" is neither a file nor a known failure bucket', done.stderr)
+        self.assertIn("ls saved/*/findings", done.stderr)
+        self.assertNotIn("init", done.stderr)
 
     def test_a_playground_that_is_not_built_says_how_to_build_it(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -137,13 +137,13 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
 
     def test_it_says_what_would_have_helped(self):
         _, page = page_of(STORIES[0])
-        self.assertIn("What would have helped", page)
+        self.assertIn("Possible fixes", page)
         self.assertIn("--set replication.primary_backup.ack=sync", page)
 
     def test_a_slow_run_names_the_work_behind_it(self):
         data = data_of(page_of("scenarios/gallery/compaction-stall.toml")[1])
         self.assertTrue(data["works"])
-        self.assertRegex(data["why"], "^n1 .* merged tables")
+        self.assertRegex(data["why"], "^n1 stalled writes during a compaction")
 
     def test_a_good_run_gives_reasons_to_trust_it(self):
         done, page = page_of("scenarios/smoke/three_nodes.toml")
@@ -161,9 +161,9 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
         data = data_of(page_of_text(WIPED))
         self.assertEqual(data["verdict"], "pass")
         self.assertIn("did not recover", data["head"])
-        self.assertIn("no voter is left", data["why"])
+        self.assertIn("no remaining voter", data["why"])
         results = {check["name"]: check["result"] for check in data["checks"]}
-        self.assertEqual(results["becomes idle"], "noted")
+        self.assertEqual(results["quiescence"], "noted")
 
     def test_the_headline_names_the_failure_and_not_the_rule(self):
         page = page_of("scenarios/mutants/expiry_lost_at_boot.toml", "--no-expect")[1]
@@ -181,7 +181,7 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
             with open(os.path.join(house.SOURCE, STORIES[0]), encoding="utf-8") as source:
                 file.write(source.read().split("\n[expect]")[0])
             file.flush()
-            self.assertIn('"no acknowledged write lost" is violated',
+            self.assertIn("acknowledged writes lost: ",
                           house.wringer("explain", file.name).stdout)
 
     def test_a_stopped_run_claims_only_what_it_showed(self):
@@ -197,7 +197,12 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
             _, page = page_of("scenarios/gallery/tombstone-resurrection.toml",
                               *options)
             self.assertRegex(data_of(page)["what"],
-                             "deleted .* read the older value")
+                             "deleted .* read the stale value")
+
+    def test_a_fix_whose_leader_met_no_fault_claims_no_shorter_outage(self):
+        _, page = page_of("scenarios/gallery/async-failover.toml")
+        self.assertIn("The faults missed its leader", page)
+        self.assertIn("the longest time without writes is", page)  # synchronous replication has the same primary
 
     def test_transactions_are_told_and_counted(self):
         _, page = page_of("scenarios/gallery/write-skew.toml")
@@ -210,7 +215,7 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
             RAFT + "workload.mix = { get = 0, put = 0, transfer = 5, scan = 1 }")
         made, checked = (
             int(re.search(words, page).group(1).replace(",", "")) for words in (
-                r"made (\S+) operations in 4 s", r"All (\S+) operations were checked"))
+                r"issued (\S+) operations in 4 s", r"All (\S+) operations were checked"))
         self.assertGreater(checked, made)  # the check after the run makes some
         self.assertEqual(data_of(page)["ops"]["n"], checked)
 

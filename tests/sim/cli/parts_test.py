@@ -134,7 +134,7 @@ class Sweep(WithFakes):
         done = self.sweep(self.tiny, *SEEDS, "--runner", "slurm", "--parts",
                           "3", env=dict(self.env, SKIP="2"))
         self.assertEqual(done.returncode, 5, done.stdout)
-        self.assertIn("1 of 3 parts has not ended: 2", done.stderr)
+        self.assertIn("1 of 3 parts has not finished: 2", done.stderr)
         commands = [line.split()[1:] for line in done.stderr.splitlines()
                     if " sweep --resume " in line]
         self.assertEqual(commands[0][-2:], ["--part", "2/3"])
@@ -142,7 +142,7 @@ class Sweep(WithFakes):
             done = house.wringer(*command)
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("30 runs", done.stdout)
-        self.assertIn("30 were done before", done.stdout)
+        self.assertIn("30 completed earlier", done.stdout)
 
     def test_collecting_does_not_pass_while_a_part_is_missing(self):
         # The parts get --for from the first start, or they would never end.
@@ -150,7 +150,7 @@ class Sweep(WithFakes):
         self.sweep("--resume", self.latest(), "--part", "1/2", "-j", "1")
         done = self.sweep("--resume", self.latest(), "--for", "0s")
         self.assertEqual(done.returncode, 5, done.stdout)
-        self.assertIn("1 of 2 parts has not ended: 2", done.stderr)
+        self.assertIn("1 of 2 parts has not finished: 2", done.stderr)
         before = len(records(self.latest())[0])
         commands = [line.split()[1:] for line in done.stderr.splitlines()
                     if " sweep --resume " in line]
@@ -197,7 +197,7 @@ class Sweep(WithFakes):
         os.mkdir(self.path("empty"))
         bare = {"PATH": self.path("empty")}
         for args, words in [
-                (["--runner", "slurm"], "needs --parts"),
+                (["--runner", "slurm"], "requires --parts"),
                 (["--runner", "slurm", "--parts", "2"], "slurm-client"),
                 (["--runner", "parallel", "--parts", "2"], "package parallel"),
                 (["--runner", "cloud", "--parts", "2"], "cloud"),

@@ -180,7 +180,7 @@ class Programs(house.InScratch):
     def assert_only_blind(self, done, text):
         """All went well, except that the check cannot fail."""
         self.assertEqual(done.returncode, 4, text)
-        self.assertEqual(text.count("no verdict"), 1, text)
+        self.assertEqual(text.count("inconclusive: "), 1, text)
         self.assertIn("the check also passes on an empty directory", text)
 
     def check_save(self, how, *words):
@@ -219,13 +219,13 @@ class Programs(house.InScratch):
     def test_with_this_sync_nothing_is_lost(self):
         done, text = self.check_save("folder")
         self.assertEqual(done.returncode, 0, text)
-        self.assertIn("no acknowledged line was lost", done.stdout)
+        self.assertIn("no acknowledged write was lost", done.stdout)
 
     def test_truncating_a_file_needs_no_power_loss(self):
         done, text = self.check_save("rewrite", "--file-system", "ext4")
         self.assertEqual(done.returncode, 1, text)
         self.assertIn("state.json is damaged", done.stdout)
-        self.assertIn("kill -9 at this moment is enough", done.stdout)
+        self.assertIn("kill -9 at this point is enough", done.stdout)
 
     def test_the_missing_sync_is_named_and_the_finding_replays(self):
         page, junit = self.path("page.html"), self.path("junit.xml")
@@ -253,7 +253,7 @@ class Programs(house.InScratch):
                                 "--verify-limit", "1", "--file-system", "xfs")
         self.assertEqual(done.returncode, 1, text)
         again = wringer("replay", self.latest("findings/1"))
-        self.assertRegex(again.stdout, r"not finished after \d+ s")
+        self.assertRegex(again.stdout, r"timed out after \d+ s")
 
     def test_the_shell_does_not_run_a_part_of_tmpdir(self):
         folder = self.path("a;touch $PLANTED;b")
@@ -292,11 +292,11 @@ class Programs(house.InScratch):
         self.assertEqual(done.returncode, 0, text)
         done, text = self.check(run, verify, "--also", "full")
         self.assertEqual(done.returncode, 1, text)
-        self.assertIn("with a disk that is full from the creation of f on",
+        self.assertIn("if the disk fills up at the creation of f",
                       done.stdout)
         # sync() also hides that the bytes were lost.
         self.assertIn("if only sync number 1 fails (sync)", done.stdout)
-        self.assertIn("use fsync, or syncfs and its result", done.stdout)
+        self.assertIn("use fsync or syncfs, and check the result", done.stdout)
 
     def test_a_recovery_that_a_second_power_loss_breaks_is_found(self):
         # The recovery truncates the file before it writes it again.
@@ -305,7 +305,7 @@ class Programs(house.InScratch):
         done, text = self.check(run, verify, "--also", "recovery",
                                 setup="echo good > f")
         self.assertEqual(done.returncode, 1, text)
-        self.assertIn("while it recovers from an earlier power loss",
+        self.assertIn("during recovery from an earlier power loss",
                       done.stdout)
 
     def test_a_program_that_does_not_run_again_is_found(self):
@@ -314,17 +314,17 @@ class Programs(house.InScratch):
                "echo 1 > f; sync; rm lock")
         done, text = self.check(run, "true", "--also", "again")
         self.assertEqual(done.returncode, 1, text)
-        self.assertIn("--run does not work any more: locked", done.stdout)
+        self.assertIn("the second --run failed: locked", done.stdout)
         done, text = self.check("mkdir d", "true", "--also", "again")
         self.assert_only_blind(done, text)
         self.assertIn("not tested: a second run", done.stdout)
 
     def test_what_cannot_be_judged_is_no_pass(self):
         for run, verify, why in (
-                ("exit 3", "true", "--run ended with exit code 3"),
+                ("exit 3", "true", "--run failed with exit code 3"),
                 ("true", "true", "--run changed nothing"),
                 ("echo 1 > f", "echo no; false",
-                 "fails although no power was lost: no"),
+                 "fails even without a power loss: no"),
                 ("echo 1 > f", "cat f", "as it was before --run")):
             with self.subTest(run):
                 done, text = self.check(run, verify)
@@ -375,7 +375,7 @@ class Programs(house.InScratch):
         self.assertIn("io_uring and io_submit were refused", done.stdout)
         done, text = self.check(f"{PYTHON}{script} only_asynchronous", "true")
         self.assertEqual(done.returncode, 4, text)
-        self.assertIn("It asked for asynchronous I/O (io_uring", done.stderr)
+        self.assertIn("It requested asynchronous I/O (io_uring", done.stderr)
 
     def test_a_program_that_repeats_a_failed_sync_is_found(self):
         # The second sync succeeds, but the kernel has dropped the bytes.
@@ -394,7 +394,7 @@ class Programs(house.InScratch):
         self.assertIn(f"but it wrote {elsewhere}", done.stderr)
         done, text = self.check(f"echo 1 > {elsewhere}; echo 1 > f", "true")
         self.assert_only_blind(done, text)
-        self.assertIn("not tested: files outside $WRINGER_DIR, like " +
+        self.assertIn("not tested: files outside $WRINGER_DIR, such as " +
                       elsewhere, done.stdout)
 
     def test_only_the_script_is_taken_from_the_folder_of_the_user(self):
@@ -428,14 +428,14 @@ class Programs(house.InScratch):
         done, text = self.check(put, verify.replace("sync log .;", ""),
                                 "--also", "recovery", setup="touch log")
         self.assertEqual(done.returncode, 1, text)
-        self.assertIn("while it recovers", done.stdout)
+        self.assertIn("during recovery from", done.stdout)
 
     def test_a_second_run_that_hangs_is_found(self):
         run = ("until mkdir lock 2> /dev/null; do sleep 0.2; done; "
                "echo 1 > f; rmdir lock")
         done, text = self.check(run, "true", "--also", "again", "--verify-limit", "1")
         self.assertEqual(done.returncode, 1, text)
-        self.assertIn("--run does not work any more: not finished after",
+        self.assertIn("the second --run failed: timed out after",
                       done.stdout)
 
     def test_a_late_check_ends_with_its_children_without_namespaces(self):
@@ -484,6 +484,19 @@ class Programs(house.InScratch):
         self.assertEqual(done.returncode, 4, text)
         self.assertIn("file is probably buffered", done.stdout)
 
+    def test_the_last_line_is_a_verdict_that_matches_the_exit_code(self):
+        safe = "echo new > t; sync t; mv t f"
+        for code, run, verify, words, line in (
+                (0, safe, "test -s f", (), r"PASS   no failure in \d+ crash states"),
+                (1, "echo new > f", "test -s f", (), "FAIL   the check failed after a crash: "),
+                (4, safe, "true", (), "INCONCLUSIVE   .* unreliable"),
+                (4, "true", "true", (), "INCONCLUSIVE   nothing was tested"),
+                (7, safe, "test -s f", ("--max-states", "1"), "INCONCLUSIVE   .* cut the test short")):
+            with self.subTest(line):
+                done, text = self.check(run, verify, *words, setup="echo old > f")
+                self.assertEqual(done.returncode, code, text)
+                self.assertRegex(done.stdout.splitlines()[-1], "^" + line)
+
     def test_a_sample_is_not_called_all(self):
         run = "for f in a b c d; do echo 1 > $f; done"
         words = (run, "cat old ?; test -s old", "--states", "2")
@@ -516,7 +529,7 @@ class Programs(house.InScratch):
                 done, text = self.check(f"{run} {how}", verify, *words,
                                         setup="truncate -s 16K db")
                 self.assertEqual(done.returncode, code, text)
-                self.assertEqual("not followed" in text, code == 4, text)
+                self.assertEqual("not traced" in text, code == 4, text)
 
     def test_overwritten_bytes_can_survive_with_the_old_time(self):
         verify = 'test ! -s "$WRINGER_ACKS" || test db -nt cache'
@@ -530,7 +543,7 @@ class Programs(house.InScratch):
                     f"echo new | dd of=db {options}", verify, "--file-system", system,
                     setup="echo old > db; touch -d 2020-01-01 db cache")
                 self.assertEqual(done.returncode, code, text)
-                self.assertEqual("fdatasync does not save the time" in text, code == 1)
+                self.assertEqual("which fdatasync does not persist" in text, code == 1)
 
     def test_a_new_time_does_not_prove_new_bytes(self):
         setup = ("echo old > out; touch -d 2020-01-01 out stamp; "
@@ -639,12 +652,12 @@ while True:
             "set -Ce; for n in $(seq 10); do echo $n > new; sync new; "
             "mv new state; sync .; echo $n >> $WRINGER_ACKS; done", "true",
             "--also", "again", setup="touch state")
-        self.assertIn("--run does not work any more", done.stdout, text)
+        self.assertIn("the second --run failed", done.stdout, text)
 
     def test_extra_tests_are_judged_like_the_first_run(self):
         recover = ("test -e db || exec test ! -s $WRINGER_ACKS; " + PYTHON +
                    self.write("save.py", SYNC_A_PART))
-        for how, code, said in (("append", 4, "not followed: .* recovers"),
+        for how, code, said in (("append", 4, "not traced: .* during recovery"),
                                 ("dsync", 0, "succeeded in these")):
             with self.subTest(how):
                 done, text = self.check("truncate -s 16K new; mv new db; sync",

@@ -152,6 +152,15 @@ class Verdicts(house.InScratch):
             with self.subTest(setup=setup, run=run):
                 self.check("cut_short", setup, run, verify, "--for", "1")
 
+    def test_time_limits_accept_units(self):
+        doc = self.check("cut_short", "true", "sleep 600", "true", "--for", "10min",
+                         "--run-limit", "1s", "--verify-limit", "1min")
+        self.assertIn("Start a server in the background", doc["cut_short"][0])
+        for flag, value in (("--for", "1parsec"), ("--for", "1000h"), ("--run-limit", "0")):
+            done = house.wringer("crashcheck", "--run", "true", "--verify", "true", flag, value)
+            self.assertEqual(done.returncode, 2, done.stdout)
+            self.assertIn(f"error: {flag}: ", done.stderr)
+
     def test_a_timeout_does_not_prove_that_a_check_can_fail(self):
         doc = self.check("cut_short", "touch f", "touch g", "test -e f || sleep 600",
                          "--verify-limit", "1")

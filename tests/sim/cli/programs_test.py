@@ -93,7 +93,7 @@ port = {client}
         self.assertIn("but not on port 7001. Correct `client.port`", start("0.0.0.0", 7000, 7001))
         said = start("0.0.0.0", 7001, 7000)
         self.assertIn("help: n1 listens on 0.0.0.0:7000, but not on port 7001. Correct `ready.port`", said)
-        self.assertRegex(said, "unlikely to matter: [^=]*IPv6 socket")
+        self.assertRegex(said, "usually harmless: [^=]*IPv6 socket")
 
     def test_a_client_that_lacks_a_method_is_an_error_in_the_scenario(self):
         text = IDLE + """[client]
@@ -160,7 +160,7 @@ serve(Client)
 
 class Failures(WithPrograms):
     def test_a_failure_keeps_capsule_logs_and_disks(self):
-        self.assertIn("replayed once: same digest", self.call(1, "run", POWER, "--no-expect"))
+        self.assertIn("by one replay: same digest", self.call(1, "run", POWER, "--no-expect"))
         self.assertIn("Ready to accept connections", self.found("nodes/n1.log").read_text())
         self.assertTrue(self.found("nodes/n1/appendonlydir").is_dir())
         page = self.found("report.html").read_text(encoding="utf-8")
@@ -176,7 +176,7 @@ class Failures(WithPrograms):
         script = self.write("script.sh", "echo WRINGER always false it works; sleep 1000")
         self.run_text(1, SHELL + f'run = "sh {script}"\nfolders = ["{self.folder}"]\n')
         self.write("script.sh", "echo other; sleep 1000")
-        self.assertIn(f"{script} is not the file", self.call(3, "replay", self.found("capsule.toml")))
+        self.assertIn(f"{script} has changed since", self.call(3, "replay", self.found("capsule.toml")))
 
     def test_runs_that_differ_show_their_first_differing_call(self):
         os.mkfifo(self.path("pipe"))
@@ -185,7 +185,7 @@ class Failures(WithPrograms):
         os.write(pipe, b"abcdefgh")  # each run takes one letter
         text = SHELL + f'folders = ["{self.folder}"]\nrun = "echo WRINGER always false x: $(head -c1 {self.folder}/pipe); sleep 9"\n'
         self.assertRegex(self.call(3, "verify", self.write("s.toml", text)), r'first .* read\(.*"a".* second .* read\(.*"b"')
-        self.assertRegex(self.run_text(1, text, "--no-keep"), "NOT DETERMINISTIC.* differ in syscall")
+        self.assertRegex(self.run_text(1, text, "--no-keep"), "NOT DETERMINISTIC.* diverge at syscall")
 
     def test_an_unsupported_call_points_to_the_compatibility_page(self):
         said = self.run_text(2, SHELL + 'run = "ipcmk -Q; sleep 1000"\n', "--no-keep")
@@ -199,7 +199,7 @@ class Failures(WithPrograms):
             '"exec python3 /files/server.py', '"mkdir once && exec python3 /files/server.py')
         said = self.run_text(1, text.replace('"power-loss"', '"crash"'), "--seed", "1", "--no-keep", "--cause-runs", "0")
         self.assertIn("FAIL liveness/halt", said)
-        self.assertIn("· no acknowledged write lost not checked", said)
+        self.assertIn("· durability not checked", said)
         self.assertRegex(said, r"longest outage [\d.]+ (s|min[^w]*) without \w+, starting at 1(\.\d)? s")
 
     def test_compare_runs_variants_under_equal_faults(self):
@@ -213,11 +213,11 @@ class Clients(WithPrograms):
         self.assertIn("safety/lost-ack", self.call(1, "run", FIRST, "--seed", "1", "--set", "variant=lazy", "--no-keep"))
 
     def test_transactions_get_their_checks(self):
-        self.assertIn("✓ no money appears", self.call(0, "run", TRANSACTIONS))
+        self.assertIn("✓ total balance is constant", self.call(0, "run", TRANSACTIONS))
         said = self.call(1, "run", TRANSACTIONS, "--set", "variant=open", "--no-keep")
-        self.assertIn("✗ isolation level", said)
-        self.assertIn("✗ account sum changed", said)
-        self.assertIn("✗ appends keep the earlier value", self.call(1, "run", TRANSACTIONS, "--set", "variant=forgets", "--no-keep"))
+        self.assertRegex(said, "✗ (not [a-z ]*serializable|snapshot isolation violated)")
+        self.assertIn("✗ total balance changed", said)
+        self.assertIn("✗ assertion failed: appends keep the earlier value", self.call(1, "run", TRANSACTIONS, "--set", "variant=forgets", "--no-keep"))
 
     def test_redis_cluster_redirects(self):
         said = self.call(0, "run", "tests/sim/systems/programs/redis-cluster.toml", "--history", self.path("h.jsonl"),
@@ -241,7 +241,7 @@ pace = "closed 50ms"
 
     def test_a_wrong_answer_is_shown(self):
         said = self.run_text(2, IDLE + '[client]\nprotocol = "command"\nrun = "read op; echo {}; sleep 9"\n')
-        self.assertIn('answered {"op":"prepare"} with {}', said)
+        self.assertIn('responded to {"op":"prepare"} with {}', said)
 
     def test_garbage_from_a_server_is_an_error(self):
         text = SHELL + """run = '''exec python3 -c '
@@ -254,14 +254,14 @@ while link := listener.accept()[0]:
 port = 1
 """
         for protocol in "etcd", "postgres":
-            self.assertIn("first write has not succeeded", self.run_text(2, text + f'protocol = "{protocol}"'))
+            self.assertIn("first write did not succeed", self.run_text(2, text + f'protocol = "{protocol}"'))
 
 
 class Scenarios(WithPrograms):
     def test_assertions_of_programs(self):
         said = self.run_text(1, SHELL + 'run = """echo "[info] WRINGER always true a"; echo WRINGER sometimes false b\n'
                              'sleep 1; echo WRINGER always false c: the reason; sleep 9"""\n', "--no-keep")
-        for text in "✓ a checked once", "b not in this run", "✗ c n1 at 1 s: the reason":
+        for text in "✓ a checked once", "b not reached in this run", "✗ assertion failed: c n1 at 1 s: the reason":
             self.assertIn(text, said)
 
     def test_rows_start_when_earlier_ones_are_ready(self):
@@ -285,8 +285,8 @@ node = "n1"
 run = "[ $(wc -l < starts) = 2 ]"
 """
         said = self.run_text(0, text + '[faults]\ntimeline = [{ id = "f", at = "1s", do = "crash", node = "n1", for = "200ms" }]\n')
-        self.assertIn("in attempt 2", said)
-        self.assertIn('✗ "check" succeeds', self.run_text(1, text, "--no-keep"))
+        self.assertIn("on attempt 2", said)
+        self.assertIn('✗ assertion failed: "check" succeeds', self.run_text(1, text, "--no-keep"))
 
     def test_files_keep_their_identity_through_a_power_loss(self):
         self.run_text(0, SHELL + """setup = "touch z a; stat -c '%i %W' z a > first"
@@ -308,9 +308,9 @@ timeline = [{ id = "f", at = "1500ms", do = "power-loss", node = "n1", for = "10
             self.assertIn(text, said)
 
     def test_mistakes_have_a_remedy(self):
-        for setting, words in (('guests.0.nodes=["n2"]', "have a gap"), ("client.protocol=http", "protocol that Wringer speaks"),
-                               ("workload.mix.append=1", "no transactions"), ("replication.model=raft", "unknown key"),
-                               ("client.user=ann", "has no `user`"), ("faults.timeline.0.node=leader", "leader_says")):
+        for setting, words in (('guests.0.nodes=["n2"]', "must be consecutive"), ("client.protocol=http", "unsupported client protocol"),
+                               ("workload.mix.append=1", "does not support transactions"), ("replication.model=raft", "unknown key"),
+                               ("client.user=ann", "does not support `user`"), ("faults.timeline.0.node=leader", "leader_says")):
             self.assertIn(words, self.call(2, "run", POWER, "--set", setting))
 
 

@@ -41,7 +41,7 @@ class Query(unittest.TestCase):
     def test_what_the_model_cannot_answer_is_refused_with_the_remedy(self):
         done = ask("count * at lease")
         self.assertEqual(done.returncode, 2)
-        self.assertIn("it has local, session, bounded, leader, strong",
+        self.assertIn("supported levels: local, session, bounded, leader, strong",
                       done.stderr)
 
     def test_explain_knows_the_shards_that_have_moved(self):

@@ -216,7 +216,7 @@ TEST(ScoreText, AFalseAlarmIsShownWithTheCommandThatRepeatsIt) {
   reports::Style style;
   style.ascii = true;
   const std::string text = ScoreText(board, {"a=b"}, style);
-  EXPECT_NE(text.find("1 of 1 runs without a mutant failed\n"),
+  EXPECT_NE(text.find("1 of 1 run without a mutant failed\n"),
             std::string::npos);
   EXPECT_NE(text.find("run --swarm --replication raft --seed 0x9 --set a=b\n"),
             std::string::npos)

@@ -137,13 +137,13 @@ class Score(unittest.TestCase):
         doc = json.loads(out)
         self.assertEqual(doc["false_alarms"], 0)
         self.assertNotEqual(doc["mutants"][0]["stage"], "detected")
-        self.assertIn("killed from outside", err)
+        self.assertIn("killed externally", err)
         self.assertEqual(child.returncode, 5)
 
     def test_what_cannot_be_scored_is_refused(self):
         done, _ = score("--mutant", "wal_ack_before_sink")
         self.assertEqual(done.returncode, 2)
-        self.assertIn("no mutant is named", done.stderr)
+        self.assertIn("unknown mutant", done.stderr)
         self.assertIn(f'did you mean "{EASY}"?', done.stderr)
         done, _ = score("--runs", "0")
         self.assertEqual(done.returncode, 2)

@@ -139,10 +139,10 @@ class Triggers(Scenarios):
 
     def test_mistakes_are_explained(self):
         for fault, words in [
-            ('{ at = "1s", do = "crash", node = "same" }', "a time has none"),
-            ('{ at = "1s", do = "stall", node = "n1" }', "a stall holds the thread"),
+            ('{ at = "1s", do = "crash", node = "same" }', "requires a `when` trigger"),
+            ('{ at = "1s", do = "stall", node = "n1" }', "a stall applies only to the thread"),
             ('{ when = { call = "getpid" }, do = "crash", node = "n1" }', "use one of read, readv"),
-            ('{ when = { log = "" }, do = "crash", node = "n1" }', "write a part of the message"),
+            ('{ when = { log = "" }, do = "crash", node = "n1" }', "specify part of the log message"),
             ('{ when = { log = "x", file = "y" }, do = "crash", node = "n1" }', "`file` needs `call`"),
             ('{ when = { call = "write", file = "/data/wal" }, do = "crash", node = "n1" }', 'write "wal"'),
         ]:
@@ -189,7 +189,7 @@ class Swarm(Scenarios):
         scenario = self.scenario()
         self.assertIn('call = "read", file = "sum"', "".join(self.drawn(scenario, seed) for seed in range(1, 25)))
         done = house.wringer("sweep", scenario, "--swarm", "--out", self.results, "--seeds", "1..2")
-        self.assertRegex(done.stdout, r"faults injected at \d of \d\d +not yet: ")
+        self.assertRegex(done.stdout, r" \d of \d\d fault injection sites covered +not covered: ")
 
     def test_a_setting_that_seeds_vary_moves_no_fault(self):
         for seed in range(1, 5):

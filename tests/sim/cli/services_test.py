@@ -77,7 +77,7 @@ class NamedHosts(WithScenarios):
                              "--log", "mail", "--html", page, keep=True)
         self.assertIn("mail crash", said)
         self.assertNotRegex(said, r"\bn[12]\b")
-        self.assertIn("Verified replayed once", said)
+        self.assertIn("Verified by one replay", said)
         finding, = pathlib.Path(self.latest("findings")).iterdir()
         self.assertIn('node = "mail"', (finding / "capsule.toml").read_text())
         self.assertTrue((finding / "nodes/cache.log").exists())
@@ -104,10 +104,10 @@ class NamedHosts(WithScenarios):
         self.call(0, "check", history)
 
     def test_bad_names(self):
-        for text, message in ((guests("leader", run=IDLE), '"leader" is a role'),
+        for text, message in ((guests("leader", run=IDLE), '"leader" is reserved as a fault target'),
                               (guests("c1", run=IDLE), '"c1" is reserved'),
-                              (guests("db", "db", run=IDLE), "named twice"),
-                              (guests("db", "n3", run=IDLE), "have a gap"),
+                              (guests("db", "db", run=IDLE), "duplicate node name"),
+                              (guests("db", "n3", run=IDLE), "must be consecutive"),
                               (STACK + faults({"at": "0s", "do": "crash", "node": "bd"}), "a node (db, test)"),
                               (STACK + faults({"at": "0s", "do": "crash", "node": "n1"}), 'unknown target "n1"')):
             with self.subTest(message):
@@ -123,11 +123,11 @@ class Restarts(WithScenarios):
         for policy, code, verdict in (("no", 3, 1), ("on-failure", 3, 0), ("on-failure", 0, 1), ("always", 0, 0)):
             with self.subTest(policy=policy, code=code):
                 said = self.run_text(verdict, guests("api", run=self.ONCE.format(code), restart=policy) + orphan)
-                self.assertIn("api halted" if verdict else "the program of api exited 1 time", said)
+                self.assertIn("api halted" if verdict else "the program on api exited 1 time", said)
 
     def test_a_crash_loop_fails(self):
         said = self.run_text(1, guests("api", run="echo no database; exit 2", restart="always"))
-        self.assertIn("exited with code 2 after: no database", said)
+        self.assertIn("exited with code 2 after printing: no database", said)
 
     def test_a_slow_crash_loop_fails_although_the_program_is_mostly_up(self):
         for timeline in ("", faults({"at": "100ms", "do": "crash", "node": "api", "for": "100ms"})):
@@ -157,7 +157,7 @@ class Restarts(WithScenarios):
         text = guests("api", run="echo >> tries; test $(wc -l < tries) -gt 4 && exec sleep 999; echo no database; exit 1",
                       restart="on-failure") + CHECK
         said = self.run_text(0, text, "--set", "run.settle=3s")
-        self.assertIn("exited 4 times; last it exited with code 1 after: no database", said)
+        self.assertIn("exited 4 times; most recently it exited with code 1 after printing: no database", said)
 
     def test_a_restart_does_not_end_a_fault(self):
         said = self.run_text(0, guests("api", run="echo starts; test -e ran && exec sleep 999; >ran; sync; sleep 0.2; exit 1", restart="always") +
@@ -218,7 +218,7 @@ class Drivers(WithScenarios):
         hits = set()
         for seed in range(1, 33):
             dump = house.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout
-            self.assertNotIn("spares", self.call(0, "scenario", "check", self.write("drawn.toml", dump)))
+            self.assertNotIn("does not affect", self.call(0, "scenario", "check", self.write("drawn.toml", dump)))
             hits |= {fault["do"] for fault in tomllib.loads(dump)["faults"].get("timeline", []) if "'test'" in str(fault)}
         self.assertTrue(hits and hits <= {"partition", "link", "reset-connections"}, hits)
 
@@ -252,7 +252,7 @@ class Drivers(WithScenarios):
         once = command("echo >> /data/starts; sync; sleep 0.9; test $(wc -l < /data/starts) = 1", at="0s") + CHECK
         crash = {"at": "300ms", "do": "crash", "for": "100ms"}
         self.run_text(0, STACK + once + faults(dict(crash, node="all")))
-        self.assertIn("this fault spares test", self.run_text(0, STACK + once + faults(dict(crash, node=["db", "test"]))))
+        self.assertIn("this fault does not affect test", self.run_text(0, STACK + once + faults(dict(crash, node=["db", "test"]))))
         self.run_text(1, guests("db", run=IDLE) + guests("test", role="server") + once + faults(dict(crash, node="all")))
 
     def test_reports_in_subdirectories_count_and_links_are_refused(self):
@@ -287,7 +287,7 @@ class Drivers(WithScenarios):
     def test_timeouts(self):
         said = self.run_text(1, STACK + command("sleep 77 & sleep 5", timeout="2s") +
                              command(NO_ORPHAN, name="no orphan"))
-        self.assertIn("did not end within its timeout of 2s", said)
+        self.assertIn("timed out after 2s", said)
         self.assertRegex(said, '✓ "?"no orphan')
         self.assertIn("in-the-end", self.run_text(1, STACK + command("sleep 100")))
         self.run_text(0, STACK + "".join(command("sleep 100", at=at, name=at, timeout="2min") for at in ("start", "0s", "end")))
@@ -295,7 +295,7 @@ class Drivers(WithScenarios):
     def test_a_timeout_includes_the_retries(self):
         said = self.run_text(1, STACK + command("echo not yet; false", retry=True, timeout="3500ms"), "--log", "node")
         self.assertEqual(said.count('"check" begins'), 4)
-        self.assertIn("exit code 1 after: not yet", said)
+        self.assertIn("exit code 1 after printing: not yet", said)
 
     def test_a_random_command_goes_on_after_a_timeout(self):
         hangs_once = command("test -e /tmp/ran || { >/tmp/ran; sleep 999; }", at="random", every="50ms", timeout="100ms")
@@ -309,7 +309,7 @@ class Drivers(WithScenarios):
 
     def test_a_failed_set_up_test_gives_no_verdict(self):
         failure = "echo '<testcase name=\"a\"><failure/></testcase>' > {reports}/a.xml"
-        self.assertIn("has not succeeded", self.run_text(2, STACK + command(failure, at="start")))
+        self.assertIn("did not succeed", self.run_text(2, STACK + command(failure, at="start")))
 
     def test_every_junit_file_is_read(self):
         many = """for name in a b; do echo "<testcase name='in-$name'/>" > {reports}/TEST-$name.xml; done
@@ -372,7 +372,7 @@ class Operations(WithScenarios):
         take = "with op('acquire', key='l', owner={}) as o: o.value = True\n".format
         free = "with op('release', key='l', owner=1): pass\n"
         refused = take(3).replace("True", "False")
-        self.assertIn("1 never released", self.log(0, take(1) + refused + free + take(2)))
+        self.assertIn("1 not checked (never released)", self.log(0, take(1) + refused + free + take(2)))
         self.assertIn("not checked: no lock was released", self.log(0, take(1) + refused + take(2)))
         self.assertIn("safety/mutual-exclusion", self.log(1, take(1) + take(2) + free))
 

@@ -56,7 +56,7 @@ class Cli(unittest.TestCase):
         """A capsule of a run in which the planted bug shows."""
         done = self.wringer("run", SWARM, *FAILING)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("Verified replayed once: same digest", done.stdout)
+        self.assertIn("Verified by one replay: same digest", done.stdout)
         found = glob.glob(self.path("*-run-*/findings/*/capsule.toml"))
         self.assertEqual(len(found), 1, done.stdout)
         self.assertIn(f"replay {found[0]}", done.stdout)
@@ -82,7 +82,7 @@ class Replay(Cli):
     def test_a_capsule_is_the_same_run_again(self):
         done = self.wringer("replay", self.capsule())
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("and the digest agree", done.stdout)
+        self.assertIn("and the final digest", done.stdout)
         self.assertIn("same verdict: safety/", done.stdout)
 
     def test_another_chain_is_three_and_says_from_where(self):
@@ -100,7 +100,7 @@ class Replay(Cli):
         after, last = int(marks[1][0]), int(marks[2][0])
         self.assertIn(f"equal up to event {after:,}, different by event "
                       f"{last:,}", done.stdout)
-        self.assertIn(f"last agreed  #{after}  ", done.stdout)
+        self.assertIn(f"last match   #{after}  ", done.stdout)
         self.assertIn("the capsule is from a different program", done.stdout)
         forced = self.wringer("replay", capsule, "--force")
         self.assertEqual(forced.returncode, 1, forced.stdout)
@@ -108,7 +108,7 @@ class Replay(Cli):
     def test_until_stops_and_compares_what_there_is(self):
         done = self.wringer("replay", self.capsule(), "--until", "1s")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("up to here", done.stdout)
+        self.assertRegex(done.stdout, r"matches the capsule: \d+ checkpoints? so far")
         self.assertIn("STOPPED", done.stdout)
 
     def test_a_trace_window_shows_only_its_lines(self):
@@ -138,8 +138,8 @@ class Explain(Cli):
     def test_a_lost_write_is_told_with_messages_and_durability(self):
         done = self.wringer("explain", ASYNC)
         self.assertEqual(done.returncode, 0, done.stderr)
-        for words in ("What happened to k", "Rule broken", "[lose]",
-                      "power-loss on n1", "Messages and durability behind it",
+        for words in ("What happened to k", "Violated property", "[lose]",
+                      "power-loss on n1", "Related messages and disk operations",
                       "as durable   <- a disk operation completed",
                       "n2, n3 had never received entry",
                       "sent by c"):
@@ -151,11 +151,11 @@ class Explain(Cli):
                             'mutants=["wal_ack_before_sync"]')
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("safety/promise", done.stdout)
-        for words in ("What was seen", 'rule "promise"',
-                      "Events on the nodes", "node.role",
-                      "Messages and durability behind it"):
+        for words in ("Observed violations", 'rule "promise"',
+                      "Node events", "node.role",
+                      "Related messages and disk operations"):
             self.assertIn(words, done.stdout)
-        self.assertRegex(done.stdout, r"n\d +has entry \d+   <- sent by")
+        self.assertRegex(done.stdout, r"n\d +stores entry \d+   <- sent by")
 
     def test_the_seed_of_a_capsule_wins_over_the_environment(self):
         capsule = self.capsule()
@@ -199,7 +199,7 @@ class Explain(Cli):
 
     def test_messages_lost_on_one_link_are_one_line(self):
         done = self.wringer("explain", "scenarios/gallery/hint-loss.toml")
-        steps = done.stdout.split("Messages and durability behind it\n")[1]
+        steps = done.stdout.split("Related messages and disk operations\n")[1]
         self.assertLess(steps.count("\n"), 25, steps)
         self.assertRegex(steps, r"n2 +never receives m#\d+ from n1 and \d+ more, "
                                 r"until [\d.]+ s   <- cut")
@@ -210,7 +210,7 @@ class Explain(Cli):
         for command in "explain", "shrink":
             done = self.wringer(command, self.path("reads.toml"), "--seed", "1")
             self.assertEqual(done.returncode, 4, done.stdout)
-            self.assertIn("none of them had anything to check",
+            self.assertIn("no check had any data to verify",
                           done.stdout + done.stderr)
 
     def test_it_names_a_replica_that_needs_snapshots_again_and_again(self):
@@ -222,15 +222,15 @@ class Explain(Cli):
     def test_it_follows_the_log_of_the_group_that_owns_the_key(self):
         done = self.wringer("explain", "tests/testdata/cases/"
                             "a-write-of-the-third-group-is-lost.toml")
-        steps = done.stdout.partition("Messages and durability")[2]
-        self.assertRegex(steps, r"(?s)receives m#\d+ from c.*executes entry")
+        steps = done.stdout.partition("Related messages")[2]
+        self.assertRegex(steps, r"(?s)receives m#\d+ from c.*applies entry")
         self.assertEqual(len(set(re.findall(r"entry (\d+)", steps))), 1)
         self.assertNotIn("never received", steps)
 
     def test_it_explains_the_violation_that_it_names(self):
         done = self.wringer("explain", "scenarios/mutants/raft_counts_itself_early.toml")
         self.assertIn("[disk-full-r11]", done.stdout)
-        self.assertIn("has entry 18", done.stdout)
+        self.assertIn("stores entry 18", done.stdout)
 
     def test_it_follows_the_log_of_the_group_that_broke_the_rule(self):
         with open(self.path("g.toml"), "w", encoding="utf-8") as file:
@@ -261,8 +261,8 @@ workload.script = [
         done = self.wringer("explain", "scenarios/smoke/three_nodes.toml",
                             "--seed", "5")
         self.assertEqual(done.returncode, 0)
-        self.assertIn("Nothing is broken", done.stdout)
-        self.assertIn("Clients were served evenly", done.stdout)
+        self.assertIn("No violations", done.stdout)
+        self.assertIn("No slow periods were found", done.stdout)
         done = self.wringer("explain", "tests/testdata/cases/"
                             "leads-until-replaced.toml")
         self.assertIn("Why it was slow", done.stdout)
@@ -407,7 +407,7 @@ class Shrink(Cli):
             process.send_signal(signal.SIGTERM)
             rest = process.stdout.read()
             self.assertEqual(process.wait(timeout=1200), 130, rest)
-        self.assertIn("INTERRUPTED   the best so far", rest)
+        self.assertIn("INTERRUPTED   after ", rest)
         self.assertEqual(self.wringer("run", small).returncode, 0)
 
 

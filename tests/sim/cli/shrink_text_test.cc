@@ -62,7 +62,9 @@ TEST_F(ShrinkText, APartitionIsShownWithItsExceptionsAndItsBridge) {
 TEST_F(ShrinkText, TellsWhatIsNeededAndHowExactly) {
   const std::string text = NeededText(Story());
   EXPECT_NE(text.find("put k0 = v1"), std::string::npos) << text;
-  EXPECT_NE(text.find("any value, any later time"), std::string::npos) << text;
+  EXPECT_NE(text.find("also fails at any later time; any value size"),
+            std::string::npos)
+      << text;
   EXPECT_NE(text.find("power-loss n1"), std::string::npos) << text;
   EXPECT_NE(text.find("any time in 112ms..131ms"), std::string::npos) << text;
   EXPECT_NE(text.find("Needed: wal.delay = \"7ms\"."), std::string::npos);

@@ -50,7 +50,7 @@ class Stories(house.InScratch):
         for old, new in (("= v", "= v1"), ("as leader", "as follower"), (", term ", ", term 9"),
                          ("gets v", "gets v1"), ("Client ", "Client 9")):
             page["stories"][0]["steps"] = [
-                {**step, "text": step["text"].replace(old, new).replace(", the old value", ""),
+                {**step, "text": step["text"].replace(old, new).replace(", a stale value", ""),
                  "detail": step["detail"].replace(old, new)} for step in steps]
             self.assertTrue(list(claims.false_claims(page, history, collections.Counter())), new)
 
@@ -61,14 +61,14 @@ class Stories(house.InScratch):
 
     def test_a_query_that_reads_after_its_pin(self):
         told = self.told("scenarios/mutants/pin_released_early.toml")
-        self.assertRegex(told, r"^Group \d let its writes go on at entry \d+, and the query of client \d+ read it only afterwards")
-        self.assertRegex(told, r"(?s)stops its writes.*lets its writes go on.*the state that the query")
+        self.assertRegex(told, r"^Group \d resumed writes at entry \d+, but the query of client \d+ read the group only afterwards")
+        self.assertRegex(told, r"(?s)blocks writes.*resumes the writes.*the state that the query")
 
     def test_a_shard_that_arrives_incomplete(self):
         self.assertRegex(self.told("scenarios/mutants/shard_forgets_deletes.toml"),
-                         r"^Group 2 executed delete k\d+ \(v\d+\), but group 3 took the key over without")
+                         r"^Group 2 applied delete k\d+ \(v\d+\), but group 3 took over the key without")
         self.assertRegex(self.told("scenarios/mutants/shard_skips_last_pass.toml"),
-                         r"(?s)receives its last copy of (k\d+).*executes \w+ \1 .*begins to serve the keys")
+                         r"(?s)receives its last copy of (k\d+).*applies \w+ \1 .*starts serving the keys")
 
     def test_an_index_names_the_write_that_it_missed(self):
         self.assertRegex(self.told("scenarios/mutants/index_keeps_old_place.toml"),
@@ -76,33 +76,33 @@ class Stories(house.InScratch):
 
     def test_votes_show_both_logs(self):
         self.assertRegex(self.told("scenarios/mutants/raft_votes_by_length.toml"),
-                         r"n2 votes for n1 in term 3. Its log ends at entry \d+ of term 2, and that of n1 at entry \d+ of term 1")
+                         r"n2 votes for n1 in term 3. Its log ends at entry \d+ of term 2, and n1's log ends at entry \d+ of term 1")
 
     def test_a_commit_shows_its_message_or_its_copies(self):
         self.assertRegex(self.told("scenarios/mutants/raft_commits_unmatched.toml"),
                          r"(?s)learns from n\d that the commit index is \d+.*only up to entry.*applies entry")
         self.assertRegex(self.told("scenarios/mutants/raft_cut_stays_durable.toml"),
-                         r"(?s)as synced.*acknowledges entry.*ever held durably")
+                         r"(?s)as durable.*acknowledges entry.*ever stored durably")
 
     def test_a_storage_engine_names_the_key_and_both_versions(self):
         self.assertRegex(self.told("scenarios/mutants/lsm_newest_sinks.toml"),
-                         r"^The storage engine of n1 returns the old version v\d+ for k\d+.*It had stored .*v\d+")
+                         r"^The storage engine of n1 returns the stale version v\d+ for k\d+.*It had stored .*v\d+")
 
     def test_a_stale_read_names_the_state_that_it_read(self):
         self.assertRegex(self.told("scenarios/mutants/raft_follower_reads_early.toml"),
                          r"read the state as of entry \d+ of term \d; the write was entry")
 
     def test_a_move_that_does_not_end_names_its_next_step(self):
-        self.assertIn("Group 2, the old owner, never gets the command",
+        self.assertIn("Group 2, the old owner, never receives the command",
                       self.told("scenarios/mutants/shard_move_never_ends.toml"))
 
     def test_snapshots(self):
         self.assertRegex(self.told("scenarios/mutants/snapshot_without_sessions.toml"),
-                         r"replaces its data by a snapshot as of entry \d+")
+                         r"replaces its data with a snapshot as of entry \d+")
 
     def test_tombstones(self):
         told = self.told(CASES + "deleted-rows-come-back.toml")
-        self.assertRegex(told, r"^n[12] purged the tombstone .*\(gc_grace = 2 s\), while n3 still held")
+        self.assertRegex(told, r"^n[12] purged the tombstone .* when it was [\d.]+ s old \(gc_grace = 2 s\), while n3 still held")
         self.assertRegex(told, r"(?s)stores the tombstone.*purges the tombstone")
 
     def test_clocks(self):
@@ -111,8 +111,8 @@ class Stories(house.InScratch):
 
     def test_locks(self):
         self.assertRegex(self.told(CASES + "locks-of-clients-that-are-cut-off.toml"),
-                         r"^The locks of .* were held for .*until a leader asked for the votes")
-        self.assertRegex(self.told("scenarios/mutants/txn_keeps_locks.toml"), "still not decided")
+                         r"^The locks of .* were held for .*until a leader collected the votes")
+        self.assertRegex(self.told("scenarios/mutants/txn_keeps_locks.toml"), "still undecided")
 
     def test_a_halted_node_is_not_drawn_as_a_follower(self):
         page, _ = self.page(CASES + "the-needed-fault-is-not-among-the-last.toml")

@@ -98,7 +98,7 @@ TEST_F(SweepOutcomeTest, RunsThatTestedNothingDoNotPass) {
   outcome_.untested = tally_.Untested();
   EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
   EXPECT_TRUE(Says("0 passed, 0 failed, 0 inconclusive, 2 untested")) << Text();
-  EXPECT_TRUE(Says("a.toml: 2 runs prove nothing; checks: nothing to check"));
+  EXPECT_TRUE(Says("a.toml: 2 runs tested nothing; checks: nothing to check"));
   EXPECT_TRUE(Says("INCONCLUSIVE   no run tested anything"));
   // One run that tested something is enough for its scenario.
   AddRun("", &tally_);
@@ -114,7 +114,7 @@ TEST_F(SweepOutcomeTest, ACheckThatNeverHadAnythingToCheckIsNamed) {
   EXPECT_TRUE(Says("untested converges")) << Text();
   EXPECT_NE(SweepJson(outcome_).find("\"converges\":{\"runs\":1,\"tested\":0}"),
             std::string::npos);
-  EXPECT_NE(SweepPage(outcome_, ".").find("anything to check: converges."),
+  EXPECT_NE(SweepPage(outcome_, ".").find("Not tested in any run: converges."),
             std::string::npos);
 }
 
@@ -137,7 +137,7 @@ TEST_F(SweepOutcomeTest, NothingRunIsNoSuccess) {
   tally_.runs = 0;
   tally_.scenarios.clear();
   EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
-  EXPECT_TRUE(Says("0 runs prove nothing"));
+  EXPECT_TRUE(Says("no runs were executed"));
 }
 
 TEST_F(SweepOutcomeTest, RunsWithoutOperationsAreNoSuccess) {
@@ -255,7 +255,7 @@ TEST_F(SweepOutcomeTest, AWholeCampaignThatRanTwiceAsFastSaysSo) {
   tally_.simulated_ns = 100'000'000'000;
   EXPECT_TRUE(Says("10 runs/s")) << Text();
   EXPECT_TRUE(Says("100x real time on 2 workers")) << Text();
-  EXPECT_TRUE(Says("10 operations a simulated s")) << Text();
+  EXPECT_TRUE(Says("10 operations per simulated second")) << Text();
 }
 
 }  // namespace

@@ -106,7 +106,7 @@ class NotTested(InScratch):
                  "run.length=1s"]
         done = self.sweep(*words, "--runs", "2")
         self.assertEqual(done.returncode, 4, done.stdout)
-        self.assertIn("`--set cluster.groups=3` held in 0 of 2", done.stdout)
+        self.assertIn("`--set cluster.groups=3` applied in 0 of 2", done.stdout)
         self.assertNotIn("`--set run.length", done.stdout)
         self.assertEqual(self.sweep("--resume", self.latest()).returncode, 4)
         done = house.wringer("run", *words, "--seed", "1", "--no-keep")
@@ -384,7 +384,7 @@ class Kinds(InScratch):
         for verb in ("verify", "prune"):
             done = house.wringer("corpus", verb, "--seeds-file", seeds)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn(f"0 of {len(kept)} seeds dropped", done.stdout)
+        self.assertIn(f"0 of {len(kept)} seed{'s' * (len(kept) != 1)} dropped", done.stdout)
         done = self.sweep(*swarm, "--runs", "1", "--jsonl", "--corpus", seeds)
         self.assertIn(f'"seed":"{kept[0].split()[1]}"', done.stdout)
 

@@ -40,7 +40,7 @@ class Doctor(InScratch):
     def test_outside_of_a_checkout_it_finds_its_own(self):
         done = wringer("doctor", cwd=self.folder)
         self.assertEqual(done.returncode, 0, done.stdout)
-        self.assertIn("3 as stored", done.stdout)
+        self.assertIn("3 match the stored digests", done.stdout)
 
 
 class DeepDoctor(InScratch):
@@ -74,7 +74,7 @@ class DeepDoctor(InScratch):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIs(doc["passed"], True)
         self.assertIn({"name": "matrix", "health": "good",
-                       "text": "one digest under every compiler and "
+                       "text": "same digests with every compiler and "
                                "environment"}, doc["checks"])
         self.assertIn("as long as four full builds", done.stderr)
         self.assertIn("the table\nwords\n" + os.path.realpath(self.tree),
@@ -85,7 +85,7 @@ class DeepDoctor(InScratch):
             with self.subTest(code):
                 done = self.deep(f"exit {code}")
                 self.assertEqual(done.returncode, expected, done.stdout)
-                self.assertIn(f"determinism-matrix ended with {code}",
+                self.assertIn(f"determinism-matrix exited with code {code}",
                               done.stdout)
                 self.assertIn("FAIL", done.stdout)
 
@@ -110,7 +110,7 @@ class Corpus(InScratch):
         self.assertIn("bug.toml", self.corpus("list").stdout)
         again = self.corpus("add", self.path("bug.toml"))
         self.assertEqual(again.returncode, 2)
-        self.assertIn("exists already", again.stderr)
+        self.assertIn("already exists", again.stderr)
 
     def test_a_bug_that_comes_back_is_red(self):
         os.mkdir(self.path("kept"))
@@ -149,12 +149,12 @@ class Corpus(InScratch):
         broken = self.write("bug.toml", BROKEN)
         self.assertEqual(self.corpus("add", broken, "--seed", "9").returncode,
                          0)
-        self.assertIn("1 of 1 seeds", self.corpus("verify").stdout)
-        self.assertIn("0 of 1 seeds dropped", self.corpus("prune").stdout)
+        self.assertIn("1 of 1 seed still failing", self.corpus("verify").stdout)
+        self.assertIn("0 of 1 seed dropped", self.corpus("prune").stdout)
         self.write("bug.toml", BROKEN.replace("mutants =", "tags ="))
         done = self.corpus("prune")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("1 of 1 seeds dropped", done.stdout)
+        self.assertIn("1 of 1 seed dropped", done.stdout)
         self.assertIn("no longer shows", done.stdout)
 
     def test_prune_keeps_comments_and_the_seeds_of_a_scenario_with_a_typo(self):
@@ -174,7 +174,7 @@ class Corpus(InScratch):
 
     def test_prune_keeps_a_seed_that_fails_in_another_way(self):
         self.write("seeds", self.write("bug.toml", BROKEN) + " 0x9 safety/stale-read\n")
-        self.assertIn("0 of 1 seeds dropped", self.corpus("prune").stdout)
+        self.assertIn("0 of 1 seed dropped", self.corpus("prune").stdout)
 
     def test_no_argument_is_ignored(self):
         fixed = self.write("fixed.toml", "# the story\n" + TINY + ONCE)
@@ -200,8 +200,7 @@ class Corpus(InScratch):
                    '[regression]\nviolation = "safety/lost-ack"\n')
         done = self.corpus("verify")
         self.assertEqual(done.returncode, 4, done.stdout)
-        self.assertIn("inconclusive: checks: none of them had anything to "
-                      "check", done.stdout)
+        self.assertIn("inconclusive: checks: no check had any data to verify", done.stdout)
         self.assertIn("1 regression test, 0 failed, 1 inconclusive", done.stdout)
 
     def test_an_empty_corpus_verifies_nothing(self):
@@ -365,7 +364,7 @@ class Bisect(History):
     def test_ends_that_are_not_good_and_bad_are_refused(self):
         done = self.bisect("--good", self.commits[6])
         self.assertEqual(done.returncode, 2, done.stdout)
-        self.assertIn("fails already", done.stderr)
+        self.assertIn("already fails", done.stderr)
         done = self.bisect("--good", self.commits[0], "--bad", self.commits[1])
         self.assertEqual(done.returncode, 2)
         self.assertIn("does not fail", done.stderr)
@@ -389,7 +388,7 @@ class Bisect(History):
         free = self.write("free.toml", 'format = 1\nname = "x"\n')
         done = self.bisect("--good", self.commits[0], scenario=free)
         self.assertEqual(done.returncode, 2, done.stdout)
-        self.assertIn("fixes no seed", done.stderr)
+        self.assertIn("does not set a seed", done.stderr)
         self.assert_names(6, self.bisect("--good", self.commits[0], "--seed",
                                          "7", scenario=free))
 
@@ -424,7 +423,7 @@ class BisectAmongOthers(History):
         self.assertEqual(document["first_bad"], "")
         # The third does not build, so it may be the first bad commit, too.
         self.assertEqual(set(document["left"]), set(self.commits[2:6]))
-        self.assertIn("fails in another way than safety/lost-ack: safety/fence",
+        self.assertIn("fails with a violation other than safety/lost-ack: safety/fence",
                       done.stderr)
 
     def test_what_counts_can_be_said(self):

@@ -20,6 +20,7 @@ REPLICA = DATA + "replica-stops-following.toml"
 PLANTED = DATA + "planted-bugs.toml"
 SILENT = DATA + "silent-losses.toml"
 MANY_KEYS = "workload.keys.count=5000"
+ONE_SEED = ("--seeds", "1..1")
 ONLY_PUTS = "workload.mix.get=0"
 REDIS = "scenarios/programs/gallery/redis-power-loss.toml"
 SHELL = """format = 1
@@ -76,16 +77,16 @@ class Triage(house.InScratch):
 class Buckets(Triage):
     def test_an_exit_is_named_by_its_error_and_not_by_its_last_line(self):
         scenario = self.shell("sleep 1; echo '[ERROR] bad node id'; echo 'error: connection closed'; echo '[INFO] bye'; exit 1")
-        self.assertIn("exited with code 1 after: [ERROR] bad node id", self.verdict(scenario)["violations"][0]["summary"])
+        self.assertIn("exited with code 1 after printing: [ERROR] bad node id", self.verdict(scenario)["violations"][0]["summary"])
         scenario = self.shell("sleep 1; echo 'Error loading a plugin'; echo 'Bad file format'; exit 1")
-        self.assertIn("exited with code 1 after: Bad file format", self.verdict(scenario)["violations"][0]["summary"])
+        self.assertIn("exited with code 1 after printing: Bad file format", self.verdict(scenario)["violations"][0]["summary"])
 
     def test_a_farewell_or_an_earlier_process_does_not_name_a_halt(self):
         scenario = self.shell("sleep 1; echo index is out of order; echo Shutting down...; exit 1")
-        self.assertIn("after: index is out of order", self.verdict(scenario)["violations"][0]["summary"])
+        self.assertIn("after printing: index is out of order", self.verdict(scenario)["violations"][0]["summary"])
         text = SHELL % ('faults.timeline = [{ at = "500ms", do = "crash", node = "n1", for = "1ms" }]', "exec sleep 99")
         scenario = self.write("silent.toml", text.replace("echo W", "[ -e f ] && kill -SEGV $$; touch f; echo W"))
-        self.assertNotIn("after:", self.verdict(scenario)["violations"][0]["summary"])
+        self.assertNotIn("after printing:", self.verdict(scenario)["violations"][0]["summary"])
 
     def test_one_kind_of_phantom_does_not_hide_another(self):
         words = [PLANTED, "--seeds", "1..1", "--set"]
@@ -100,7 +101,7 @@ class Buckets(Triage):
         self.sweep(self.shell(script % "coin && coin"), "--seeds", "1..24")
         done = self.sweep(self.shell(script % "true"), "--seeds", "1..24", "--baseline", os.path.realpath(self.latest()))
         self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertRegex(done.stdout, r"now in 24 of 24 runs, before in \d+ of 24")
+        self.assertRegex(done.stdout, r"now in 24 of 24 runs, previously in \d+ of 24")
 
     def test_each_panic_has_one_bucket_with_several_examples(self):
         scenario = self.shell(f"sleep 1.9; if coin; then {PANIC % 'gap'}; else {PANIC % 'nil map'}; fi")
@@ -109,7 +110,7 @@ class Buckets(Triage):
         self.assertEqual(sorted(kind["message"] for kind in summary["kinds"]),
                          ["panic: gap at # (in main.load)", "panic: nil map at # (in main.load)"])
         for kind in summary["kinds"]:
-            self.assertIn("after: panic: ", kind["summary"])
+            self.assertIn("after printing: panic: ", kind["summary"])
             self.assertEqual(len(kind["examples"]), min(3, kind["count"]))
             self.assertEqual(kind["examples"][0]["seed"], kind["seed"])
 
@@ -150,7 +151,7 @@ class Buckets(Triage):
         script = ("[ -e second ] && { echo cannot open the lock; exit 3; }\n"
                   "touch second; echo 'panic: recovered'; exec sleep 99")
         summary = self.verdict(self.shell(script, crash), "--seed", "1")["violations"][0]["summary"]
-        self.assertIn("exited with code 3 after: cannot open the lock", summary)
+        self.assertIn("exited with code 3 after printing: cannot open the lock", summary)
 
     def test_a_bucket_has_the_same_name_in_every_sweep_and_in_a_single_run(self):
         first, second = (self.sweep_json(TORN, "--seeds", seed)[1]["kinds"][0] for seed in ("1..1", "2..2"))
@@ -249,7 +250,7 @@ class Buckets(Triage):
         scenarios = [self.shell(PAIRS, STRIKE % f"{pair}.tmp", f"{pair}.toml") for pair in "ab"]
         kinds = self.sweep_json(*scenarios, "--seeds", "1..2")[1]["kinds"]
         self.assertEqual(sorted((kind["circumstance"], kind["count"]) for kind in kinds),
-                         [("struck at file a.tmp", 2), ("struck at file b.tmp", 2)])
+                         [("fault at file a.tmp", 2), ("fault at file b.tmp", 2)])
 
     def test_a_struck_file_on_another_node_does_not_split_a_bucket(self):
         writer = "while sleep 0.3; do for pair in a b; do echo > $pair.tmp; mv $pair.tmp $pair.sum; done; done"
@@ -330,7 +331,7 @@ class Claims(Triage):
         crash = 'faults.timeline = [{ at = "500ms", do = "crash", node = "n1", for = "1ms" }]'
         scenario = self.shell("[ -e second ] && echo WRINGER always false one start; touch second; exec sleep 99", crash)
         said = " ".join(house.wringer("explain", scenario, "--seed", "1").stdout.split())
-        self.assertIn("It also appears if the last crash comes 30 ms earlier or later.", said)
+        self.assertIn("It also occurs if the last crash happens 30 ms earlier or later.", said)
 
 
 class Properties(Triage):
@@ -339,14 +340,39 @@ class Properties(Triage):
         rows = summary["properties"]
         self.assertEqual((rows[0]["name"], rows[0]["failed"]), ("safety/promise", summary["failed"]))
         for row in rows:
-            self.assertEqual(row["passed"] + row["failed"] + row["untested"], 6, row)
+            self.assertEqual(row["passed"] + row["failed"] + row["allowed"] + row["untested"], 6, row)
             self.assertEqual("passing_example" in row, row["passed"] > 0, row)
-        order = ["failing", "untested", "passing"]
+        order = ["failing", "allowed", "untested", "passing"]
         statuses = [row["status"] for row in rows]
         self.assertEqual(statuses, sorted(statuses, key=order.index))
         probes = summary["coverage_over_time"]["coverage probes reached"]
         self.assertEqual(len(probes), len(summary["marks"]))
         self.assertEqual(probes, sorted(probes))
+
+    def test_expected_violations_are_not_counted_as_passed(self):
+        wal, update = (f"scenarios/gallery/{name}.toml" for name in ("unsynced-wal", "lost-update"))
+        done = self.sweep(wal, update, *ONE_SEED)
+        self.assertIn("0 passed, 0 failed, 0 inconclusive, 2 expected violations", done.stdout)
+        self.assertRegex(done.stdout, r"(?m)^EXPECTED VIOLATION ")
+        self.assertNotIn("PASS", done.stdout)
+        self.sweep(wal, *ONE_SEED, "--junit", self.path("junit.xml"))
+        self.assertIn('name="expected_violations" value="1"', pathlib.Path(self.path("junit.xml")).read_text(encoding="utf-8"))
+        self.assertRegex(self.sweep(wal, self.tiny, *ONE_SEED).stdout, r"(?m)^PASS .* 1 expected violation$")
+        self.assertEqual(json.loads(self.sweep(wal, *ONE_SEED, "--jsonl").stdout)["expected"], "safety/lost-ack")
+
+    def test_a_violation_that_is_allowed_is_neither_passing_nor_untested(self):
+        for name, rule in ("lost-update", "safety/sums"), ("async-failover", "safety/lost-acks"), \
+                ("lww-clock-skew", "safety/lost-acks"):
+            scenario = f"scenarios/gallery/{name}.toml"
+            row, = (row for row in self.sweep_json(scenario, *ONE_SEED)[1]["properties"] if row["name"] == rule)
+            self.assertEqual([row[key] for key in ("status", "passed", "allowed", "untested")], ["allowed", 0, 1, 0])
+            text = self.sweep(scenario, *ONE_SEED).stdout
+            self.assertRegex(text, "(?m)^ allowed .*" + rule)
+            self.assertNotRegex(text, "(?m)^ untested .*" + rule)
+
+    def test_a_pass_names_the_violation_that_the_design_allows(self):
+        done = house.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-expect", "--no-keep")
+        self.assertRegex(done.stdout, r"(?m)^PASS +allowed violations: safety/linearizable, safety/lost-acks \+\d")
 
     def test_an_outage_fails_every_rule_that_it_breaks(self):
         summary = self.sweep_json(PLANTED, "--seeds", "1..1", "--set", "options.bug.value=hangs")[1]
@@ -356,7 +382,7 @@ class Properties(Triage):
     def test_a_stack_does_not_break_the_markdown_table(self):
         self.sweep(self.shell("echo '<b>'; kill -SEGV $$"), "--seeds", "1..1")
         self.assertRegex(pathlib.Path(self.latest("summary.md")).read_text(encoding="utf-8"),
-                         r"(?m)^\| new .*SIGSEGV after: \\<b> \| .*\|$")
+                         r"(?m)^\| new .*SIGSEGV after printing: \\<b> \| .*\|$")
 
     def test_they_do_not_depend_on_the_number_of_workers(self):
         one, two = (self.sweep_json(self.tiny, *house.MUTANT, "--seeds", "1..8", "-j", jobs)[1] for jobs in "12")
@@ -388,7 +414,7 @@ class Properties(Triage):
         self.assertEqual(house.wringer("run", scenario, "--seed", seed, "--no-keep").returncode, 1)
         self.assertEqual(summary["coverage_over_time"]["failure buckets"], [int(seed, 16)])
         page = pathlib.Path(self.latest("report.html")).read_text(encoding="utf-8")
-        for words in "always: tails", "a node with a healthy disk does not halt", "Coverage over time", 'class="curve"':
+        for words in "always: tails", "requires that a node halts only after a disk fault", "Coverage over time", 'class="curve"':
             self.assertIn(words, page)
         self.assertIn("| failing | always: tails |", pathlib.Path(self.latest("summary.md")).read_text(encoding="utf-8"))
 
@@ -406,7 +432,7 @@ class Reports(Triage):
 
     def test_a_hang_shows_its_first_request_and_its_stacks(self):
         report = self.bug_report(PLANTED, "--set", "options.bug.value=hangs")
-        self.assertIn("# The server stopped serving, without any fault", report)
+        self.assertIn("# The server stopped serving requests without any fault", report)
         self.assertRegex(report, r"A request during the outage: .* at 0\.\d+ s")
         self.assertIn("blocked in clock_nanosleep", self.found("nodes/n1.stacks").read_text(encoding="utf-8"))
 
@@ -422,7 +448,7 @@ class Reports(Triage):
 
     def test_lines_of_a_usual_recovery_are_not_new(self):
         told = json.loads(house.wringer("explain", TORN, "--json").stdout)
-        new, = [one["lines"] for one in told["observations"] if "no similar passing run" in one["title"]]
+        new, = [one["lines"] for one in told["observations"] if "do not appear in similar passing runs" in one["title"]]
         self.assertEqual(len(new), 1, new)
         self.assertIn("checksum mismatch", new[0])
 
@@ -465,7 +491,7 @@ class Reports(Triage):
         self.assertIn(f"Needed fault: n1 loses power at {lost_at}.", text)
         self.assertIn("Other faults may also be enough.", text)
         text = report("log-unsynced,third-start-forgets", power, 'do = "crash"')
-        self.assertRegex(text, r"At 1\.500 s: n1 crashes\. It lost this write")
+        self.assertRegex(text, r"At 1\.500 s: n1 crashes\. This fault lost the write")
 
     def test_an_open_that_truncates_says_so(self):
         crash = 'faults.timeline = [{ at = "1s", do = "crash", node = "n1", for = "10ms" }]'
@@ -500,7 +526,7 @@ class Reports(Triage):
         write, = [lines for title, lines in found.items() if title.startswith("The write")]
         read, = [lines for title, lines in found.items() if title.startswith("The wrong response")]
         self.assertRegex(write, r'(?s)nodes: n1 up, n2 up.*to n1: {"op":"put".*result: acknowledged by n1')
-        self.assertRegex(read, r'(?s)to n2: {"op":"get".*n2  to c\d: {"type": "ok".*result: answered by n2')
+        self.assertRegex(read, r'(?s)to n2: {"op":"get".*n2  to c\d: {"type": "ok".*result: served by n2')
 
     def test_a_fault_in_the_first_start_shows_its_own_time_and_calls(self):
         crash = ('faults.timeline = [{ when = { call = "renameat2", file = "b.tmp", after = "50ms" }, '
@@ -510,7 +536,7 @@ class Reports(Triage):
         report = self.bug_report(self.write("boot.toml", SHELL % (crash, script) + 'ready = { says = "ready" }\n'))
         self.assertRegex(report, r"n1 crashes 0\.05\d s after the first start")
         self.assertIn("held for 50 ms", report)
-        self.assertRegex(report, r"b\.tmp  \(the fault came before this call took effect\)")
+        self.assertRegex(report, r"b\.tmp  \(the fault occurred before this call took effect\)")
         self.assertNotIn("second", report.partition("## Logs")[2].partition("## Replay")[0])
 
     def test_a_power_loss_names_the_lost_bytes_and_the_sync_that_came_too_late(self):
@@ -550,14 +576,14 @@ class Reports(Triage):
 
     def test_a_bug_report_of_our_database_has_the_wrong_step(self):
         report = self.bug_report(self.tiny, *house.MUTANT, "--seed", "1")
-        self.assertIn("## Expected result\n\nA node keeps what it acknowledged.", report)
-        self.assertRegex(report, r"\d\. At [\d.]+ s: n\d: promised")
+        self.assertIn("## Expected result\n\nA node acknowledges only durable data.", report)
+        self.assertRegex(report, r"\d\. At [\d.]+ s: n\d acknowledged")
         self.assertIn("wringer replay capsule.toml", report)
         self.assertNotIn(self.results, report)
 
     def test_the_report_of_a_crash_leads_with_its_message(self):
         report = self.bug_report(DATA + "two-exceptions.toml", "--seed", "1")
-        self.assertRegex(report.splitlines()[0], r"^# On n1, the program exited with code 1 after: ValueError")
+        self.assertRegex(report.splitlines()[0], r"^# On n1, the program exited with code 1 after printing: ValueError")
         self.assertIn("- `liveness/halt`: ", report)
         self.assertRegex(report, r"- Program: \S*/python3")
 
@@ -570,7 +596,7 @@ class Reports(Triage):
         faults = (STRIKE % "b.tmp").replace("[{", "[" + noise).replace('"b.tmp"', '"b.tmp", after = "20ms"')
         done = house.wringer("shrink", self.shell(PAIRS, faults), "--seed", "1", "-o", self.path("small.toml"))
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("before the syscall renameat2 b.tmp", done.stdout)
+        self.assertIn("a later syscall: renameat2 b.tmp", done.stdout)
         self.assertNotRegex(pathlib.Path(self.path("small.toml")).read_text(encoding="utf-8"), '"noise"|after =')
 
 

@@ -61,7 +61,7 @@ TEST(WallLimit, AnEventThatNeverEndsEndsTheProcess) {
         KeepWallLimit(scenario, &run);
         for (volatile int turns = 0;;) turns = turns + 1;
       },
-      testing::ExitedWithCode(sim::kInconclusive), "an event does not end");
+      testing::ExitedWithCode(sim::kInconclusive), "an event hangs");
 }
 
 TEST(WallLimit, ARunThatEndsOnABusyMachineSaysSo) {

@@ -214,7 +214,7 @@ class Steps(InScratch):
         self.assertEqual(kept, step("Save the baseline")["with"]["path"])
         self.assertEqual(self.there(f"{kept}/findings.json"),
                          [f"{kept}/findings.json"])
-        self.assertIn(f"against  {kept}/findings.json",
+        self.assertIn(f"baseline {kept}/findings.json",
                       self.run_step("Sweep").stdout)
 
     def test_a_finding_is_red_annotated_and_kept_and_then_no_news(self):

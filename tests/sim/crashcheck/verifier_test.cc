@@ -302,7 +302,7 @@ TEST_F(RealCommands, TheLineOfACheckThatNamesTheProblemIsItsMessage) {
   const CheckOutcome late =
       Checks("sleep 60", /*seconds=*/1).Check(state, "").value();
   EXPECT_FALSE(late.good);
-  EXPECT_EQ(late.message, "not finished after 1 s (--verify-limit)");
+  EXPECT_EQ(late.message, "timed out after 1 s (--verify-limit)");
 }
 
 TEST_F(RealCommands, ASavedCaseFailsAgain) {

@@ -212,8 +212,8 @@ TEST_F(Images, RefusesHostileNames) {
                "must not contain \"..\"");
   EXPECT_ERROR(Load({{{"a", "../outside/victim", kHardLink}}}),
                "must not contain \"..\"");
-  EXPECT_ERROR(Load({{{"a/.wh..."}}}), "names no file");
-  EXPECT_ERROR(Load({{{".wh."}}}), "names no file");
+  EXPECT_ERROR(Load({{{"a/.wh..."}}}), "invalid whiteout entry");
+  EXPECT_ERROR(Load({{{".wh."}}}), "invalid whiteout entry");
   EXPECT_ERROR(Load({{{"a", "a", kSymlink}, {"a/b"}}}), "too many levels");
   EXPECT_ERROR(Load({{{"a"}, {"a/b"}}}), "not a directory");
   EXPECT_ERROR(Load({{{".wringer", Path("outside"), kSymlink}}}),
@@ -227,7 +227,7 @@ TEST_F(Images, AManifestCannotNameAFileOfTheHost) {
   const std::string layer = Tar({{"secret", "of the host"}});
   Entries files = DockerFiles({layer}, ImageConfig({layer}));
   files[1] = {files[1].name, Write("host.tar", layer), kSymlink};
-  EXPECT_ERROR(LoadArchive(Tar(files)), "lacks the file \"1/layer.tar\"");
+  EXPECT_ERROR(LoadArchive(Tar(files)), "missing file \"1/layer.tar\"");
   // Docker itself links a layer that occurs twice.
   files[1].text = "../same.tar";
   files.push_back({"same.tar", layer});
@@ -300,7 +300,7 @@ TEST_F(Images, ChoosesByTagAndPlatform) {
   EXPECT_EQ(FilesIn(load("oci:db:17")->root()), Names{"amd"});
   EXPECT_EQ(FilesIn(load("oci:web")->root()), Names{"web"});
   EXPECT_ERROR(load("oci"), "one of: library/db:17, web:latest");
-  EXPECT_ERROR(load("oci:b:17"), "no such tag");
+  EXPECT_ERROR(load("oci:b:17"), "tag not found");
   EXPECT_ERROR(load("postgres:17"), "docker save");
 }
 

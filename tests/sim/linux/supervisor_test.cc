@@ -221,7 +221,7 @@ TEST(GuestDeterminism, WhatCannotBeSimulatedIsNamed) {
   cluster.Shell(kN1, "mkdir d; ln -s /data/d link; mkdir link/e");
   const std::vector<Unsupported> expected = {
       {"guest_programs", "msgget", 1},
-      {"mkdir", "a change of a name through an absolute symbolic link", 1}};
+      {"mkdir", "a directory change through an absolute symbolic link", 1}};
   EXPECT_EQ(cluster.guests().unsupported(), expected);
 }
 
@@ -273,7 +273,7 @@ TEST(GuestCompatibility, RecordsEveryRefusalButKeepsTheVerdict) {
       "write to /var/lib 30",    "write to /proc/sys/vm/swappiness 13",
       "/proc/PID/sched 2",       "io_uring_setup 38",
       "IPv6 socket 97",          "ioctl 0x1234 25",
-      "message flag MSG_OOB 95", "socket option 9999 of level 6 92"};
+      "message flag MSG_OOB 95", "socket option 9999 at level 6 92"};
   EXPECT_EQ(refused, expected);
   EXPECT_TRUE(cluster.guests().unsupported().empty());
 }
@@ -427,8 +427,9 @@ TEST(GuestFailedStart, PrefersALoggedErrorToANoteThatMentionsAFailure) {
 
 TEST(GuestFailedStart, SaysThatASparseFileHasFilledTheDisk) {
   const std::string text = ExplainStartOf("truncate -s 2G log; touch lock");
-  for (const char* part : {"more space on the node's disk: No space left",
-                           "raise `disk.capacity`"}) {
+  for (const char* part :
+       {"allocation beyond the node's disk capacity: No space left",
+        "raise `disk.capacity`"}) {
     EXPECT_TRUE(absl::StrContains(text, part)) << part << text;
   }
 }
@@ -578,7 +579,7 @@ TEST(GuestMachine, CheckSaysWhatToDoWithoutUserNamespaces) {
     ::unshare(CLONE_NEWUSER);
     return std::string(CheckMachine().message());
   });
-  EXPECT_TRUE(absl::StartsWith(message, "cannot make namespaces")) << message;
+  EXPECT_TRUE(absl::StartsWith(message, "cannot create namespaces")) << message;
   EXPECT_TRUE(absl::StrContains(message, "In Docker")) << message;
 }
 

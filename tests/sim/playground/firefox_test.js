@@ -28,11 +28,11 @@ const says = (words) => page.waitForFunction(
   (text) => new RegExp(text).test(document.querySelector('h1').textContent), { timeout: 90_000 }, words);
 
 test('a click runs the simulator', async () => {
-  await says('No confirmed write is lost');
-  for (const name of ['Cut the power of n1', 'Cut the link between n1 and n2', 'Cut the link between n1 and n3']) {
+  await says('No acknowledged write is lost');
+  for (const name of ['Cut power to n1', 'Cut the link between n1 and n2', 'Cut the link between n1 and n3']) {
     await page.click(`[aria-label="${name}"]`);
   }
-  await says('\\d+ confirmed writes of \\d+ are lost');
+  await says('\\d+ of \\d+ acknowledged writes are lost');
 });
 
 test('the labs can be done', async () => {

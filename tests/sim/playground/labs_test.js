@@ -49,20 +49,20 @@ function resultOfDesign(lab, task) {
 
 // For each task, the part of its result that the lesson needs.
 const lost = /^[1-9].* lost/;
-const safe = /no confirmed write is lost|nothing (is )?lost/i;
+const safe = /no acknowledged write is lost|nothing (is )?lost/i;
 const lessons = {
   synced: [lost, safe],
   'sync-cost': [/^1\d\d ms/, /^\d\d ms/, safe],
-  half: [safe, /never serves again/, /^It serves again, and no/],
+  half: [safe, /never recovers/, /^It recovers, and no/],
   vanish: [safe, lost, /lag/, safe],
-  waiting: [/^For [\d.]+ s no client could write/, /notice nothing/, /choose a new leader/],
+  waiting: [/^No client could write for [\d.]+ s/, /notice nothing/, /elect a new leader/],
   memory: [safe, lost, safe],
-  'two-leaders': [/^n[23] leads/, /^No/],
-  'old-answers': [/misses write/, /^No client misses/, /^No old answers/],
+  'two-leaders': [/^n[23] becomes leader/, /^No/],
+  'old-answers': [/misses write/, /^No client misses/, /^No stale reads/],
   forgetful: [lost, safe],
   'last-writer': [lost, safe],
   moving: [/no group owns them/, safe, /both own/],
-  find: [/^[1-9] of 40/, /had applied another entry/, /all copies agree/],
+  find: [/^[1-9] of 40/, /had applied a different entry/, /all replicas agree/],
 };
 
 for (const lab of kLabs) {

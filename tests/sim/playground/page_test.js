@@ -53,7 +53,7 @@ test('the page that is one file runs the simulator without a server', async () =
 
 test('on a phone, a task shows its picture, and the next lab gets the focus', async () => {
   const page = await open('', { viewport: { width: 375, height: 667 }, hasTouch: true, isMobile: true });
-  assert.equal(await page.textContent(name('Cut the power of n1')), 'unplug');
+  assert.equal(await page.textContent(name('Cut power to n1')), 'unplug');
   await page.locator('.try button').nth(2).tap();
   await page.waitForSelector('.try li:nth-child(3).done');
   await page.waitForFunction(() => Math.abs(document.querySelector('main').getBoundingClientRect().top) < 2);
@@ -64,23 +64,23 @@ test('on a phone, a task shows its picture, and the next lab gets the focus', as
 
 test('two failures must meet before a write is lost', async () => {
   const page = await open();
-  await says(page, 'No confirmed write is lost');
-  await page.click(name('Cut the power of n1'));
+  await says(page, 'No acknowledged write is lost');
+  await page.click(name('Cut power to n1'));
   await page.waitForSelector('.try .done');  // the first task ticks itself when its run has ended
-  await says(page, 'No confirmed write is lost');
+  await says(page, 'No acknowledged write is lost');
   await page.click(name('Cut the link between n1 and n2'));
   await page.click(name('Cut the link between n1 and n3'));
-  await says(page, '\\d+ confirmed writes of \\d+ are lost');
+  await says(page, '\\d+ of \\d+ acknowledged writes are lost');
   await page.waitForFunction(() => document.querySelectorAll('.try .done').length >= 2);
   await page.context().close();
 });
 
 test('the verdict has the count of the command line, and a cause that happened', async () => {
   for (const [address, words] of [
-    ['majority,memory,wipe:all@1500+300', /(\d+) confirmed writes of \1 are lost.*empty disks?\./s],
+    ['majority,memory,wipe:all@1500+300', /(\d+) of \1 acknowledged writes are lost.*empty disks?\./s],
     ['clock,memory,power:n1@1500+700,power:n2@1500+700', /only in memory when the power failed/],
-    ['leader,disk,nodes1,slow:n1@1500+1000', /What was broken: the disk of n1/],
-    ['leader,disk,freeze:n1@1500+400', /What was broken: n1 is frozen/],
+    ['leader,disk,nodes1,slow:n1@1500+1000', /Active fault: the disk on n1/],
+    ['leader,disk,freeze:n1@1500+400', /Active fault: n1 is paused/],
   ]) {
     const page = await open(address);
     assert.match(await page.textContent('body'), words);
@@ -95,12 +95,12 @@ test('keys do what the mouse does', async () => {
   await page.keyboard.press('ArrowRight');
   assert.notEqual(await page.textContent('output'), before);
   await page.keyboard.press('4');
-  await says(page, 'No confirmed write is lost');
+  await says(page, 'No acknowledged write is lost');
   await page.keyboard.press('1');
   await says(page, 'are lost');
   await page.focus(name('When: n1 loses power'));
   for (let i = 0; i < 8; i += 1) await page.keyboard.press('ArrowRight');
-  await says(page, 'No confirmed write is lost');  // the copies have caught up
+  await says(page, 'No acknowledged write is lost');  // the copies have caught up
   await page.context().close();
 });
 
@@ -158,14 +158,14 @@ for (const [hand, { press, options }] of Object.entries(hands)) {
     const page = await open('majority,disk,nodes5', options);
     for (const [a, b] of [['n1', 'n5'], ['n2', 'n4']]) {
       if (hand === 'finger on a phone') {
-        await page.selectOption(name(`Other faults of ${a}`), `link:${b}`);
+        await page.selectOption(name(`Other faults for ${a}`), `link:${b}`);
       } else if (hand === 'keyboard') {
         await press(page.locator(name(`Cut the link between ${a} and ${b}`)));
       } else {
         // In the middle of the line, where no node covers it.
         await page.locator(name(`Cut the link between ${a} and ${b}`)).dispatchEvent('click');
       }
-      await page.locator(name(`Do not cut the link between ${a} and ${b}`)).waitFor({ state: 'attached' });
+      await page.locator(name(`Restore the link between ${a} and ${b}`)).waitFor({ state: 'attached' });
     }
     await page.context().close();
   });
@@ -203,9 +203,9 @@ test('a file that is dropped on the page runs, can be broken, and its link holds
   const page = await open();
   await drop(page, 'mine.toml', readFileSync(join(root, 'scenarios/smoke/three_nodes.toml'), 'utf8'));
   await ran(page);
-  const view = page.locator('section[aria-label="A scenario file"]');
+  const view = page.locator('section[aria-label="Scenario file"]');
   assert.deepEqual(await view.locator('.node').evaluateAll((all) => all.map((one) => one.ariaLabel)), ['n1', 'n2', 'n3']);
-  await view.locator(name('Cut the power of n1')).click();
+  await view.locator(name('Cut power to n1')).click();
   await view.locator(name('When: n1 loses power')).waitFor();
   await ran(page);
   await view.getByText('n1 loses power').first().waitFor();
@@ -215,7 +215,7 @@ test('a file that is dropped on the page runs, can be broken, and its link holds
   assert.equal(await again.textContent('section h1'), await page.textContent('section h1'));
   await again.context().close();
   // The report is one click away.
-  await view.getByRole('button', { name: 'Open its report' }).click();
+  await view.getByRole('button', { name: 'Open the report' }).click();
   await page.frameLocator('.report').locator('h1').waitFor();
   // A mistake is shown with its line.
   await drop(page, 'wrong.toml', 'format = 1\nname = "x"\n[cluster]\nnods = 3\n');
@@ -223,11 +223,11 @@ test('a file that is dropped on the page runs, can be broken, and its link holds
   await page.context().close();
 });
 
-test('a file shows a loss that its design allows, and what would have helped', async () => {
+test('a file shows a loss that its design allows, and possible fixes', async () => {
   const page = await open('file:gallery%2Fasync-failover.toml');
   await ran(page);
   assert.match(await page.textContent('section h1'), /lost \d+ of .* acknowledged writes/);
-  await page.getByText('What would have helped?').waitFor();
+  await page.getByText('Possible fixes').waitFor();
   await page.locator('section .try button').first().click();
   await page.waitForFunction(() => /kept/.test(document.querySelector('section h1').textContent), undefined, { timeout: 60_000 });
   await page.context().close();

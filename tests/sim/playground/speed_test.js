@@ -35,7 +35,7 @@ test('the reader does not wait', async (t) => {
   await page.waitForFunction(() => window.first);
   t.diagnostic(`first picture after ${Math.round(await page.evaluate(() => window.first))} ms`);
   await page.waitForFunction(() => !document.querySelector('.below').textContent.includes('…'), { timeout: 60_000 });
-  for (const name of ['Cut the power of n1', 'Cut the link between n1 and n2', 'Cut the link between n1 and n3']) {
+  for (const name of ['Cut power to n1', 'Cut the link between n1 and n2', 'Cut the link between n1 and n3']) {
     const [verdict, bars] = await page.evaluate(async (label) => {
       const until = async (done) => { while (!done()) await new Promise((next) => { setTimeout(next, 2); }); };
       const button = () => document.querySelector(`[aria-label="${label}"]`);

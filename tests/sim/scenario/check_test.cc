@@ -37,7 +37,7 @@ TEST(Checks, TheIdOfARepetitionIsTaken) {
   const std::string messages =
       Messages(Parse(Timeline("{ id = \"p\", every = \"1s\", " + pause +
                               " },\n" + "{ id = \"p.2\", " + pause + " },\n")));
-  EXPECT_NE(messages.find("needed for a repetition"), std::string::npos);
+  EXPECT_NE(messages.find("reserved for repetitions"), std::string::npos);
 }
 
 TEST(Checks, AHealBringsNodesBack) {
@@ -79,7 +79,7 @@ TEST(Checks, RolesOfTheLeaderlessModelAreAWarning) {
                "},\n"));
   EXPECT_TRUE(result.ok());
   EXPECT_EQ(Messages(result),
-            "the quorum model has no \"leader\": this fault hits no node\n");
+            "the quorum model has no \"leader\": this fault affects no node\n");
 }
 
 TEST(Checks, AReplicatedConfigServiceUsesTheOptionsOfRaft) {
@@ -137,19 +137,21 @@ TEST(Checks, AFaultMustBeAbleToChangeSomething) {
        {step + "\"0s\"", drift + "\"0ppm\"", full + "\"1GiB\""}) {
     const ParseResult result = Parse(fault(what));
     EXPECT_FALSE(result.ok()) << what;
-    EXPECT_NE(OnlyMessage(result).find("changes nothing"), std::string::npos)
+    EXPECT_NE(OnlyMessage(result).find("has no effect"), std::string::npos)
         << OnlyMessage(result);
   }
   EXPECT_EQ(OnlyMessage(Parse(fault("\"io-error\", node = \"n1\", on = []"))),
-            "this io-error hits no call; name at least one: on = [\"write\"]");
+            "this io-error affects no I/O operation; name at least one: on = "
+            "[\"write\"]");
   ExpectSilence(fault(step + "\"1ms\""));
   const std::string cut = "\"partition\", isolate = \"n1\"";
   ExpectSilence(fault(cut));
   const std::string alone = "[replication]\nmodel = \"single\"\n";
-  EXPECT_EQ(OnlyMessage(Parse(alone + fault(cut))),
-            "a cluster with one node has no link between nodes: this partition "
-            "changes nothing; raise cluster.nodes, or name \"clients\" at one "
-            "end");
+  EXPECT_EQ(
+      OnlyMessage(Parse(alone + fault(cut))),
+      "a single-node cluster has no links between nodes, so this partition "
+      "has no effect; raise cluster.nodes, or name \"clients\" at one "
+      "end");
   ExpectSilence(alone + fault("\"partition\", sides = [[\"n1\"], "
                               "[\"clients\"]]"));
   EXPECT_FALSE(Parse("[faults.random]\nclock-step = { weight = 1, by = "
@@ -173,8 +175,8 @@ TEST(Checks, TimeoutsMustAllowForTheLatency) {
   const ParseResult slow = Parse("[network]\nlatency = \"300ms\"\n");
   EXPECT_TRUE(slow.ok());
   EXPECT_EQ(OnlyMessage(slow),
-            "a response takes 600ms or more, but nodes wait 500ms only: "
-            "replication.primary_backup.failover_timeout; raise "
+            "a response takes 600ms or more, but nodes time out after 500ms "
+            "(replication.primary_backup.failover_timeout); raise "
             "replication.primary_backup.failover_timeout above 600ms, or lower "
             "the latency");
   ExpectSilence("[network]\nlatency = \"20ms\"\n");

@@ -138,7 +138,7 @@ bool IsWantedBy(const ScenarioEntry& entry, const Diagnostic& d) {
   const bool shows =
       entry.violation ||
       std::count(entry.tags.begin(), entry.tags.end(), "regression");
-  return shows && d.help.ends_with("what you want to see");
+  return shows && d.help.ends_with("unless this is intended");
 }
 
 TEST(ListScenarios, EveryScenarioOfTheTreeIsRightWithoutAWarning) {

@@ -108,7 +108,7 @@ TEST(Settings, MistakesAreShownInTheSettingItself) {
   EXPECT_EQ(result.diagnostics[1].help, "did you mean `wal.sync`?");
   EXPECT_EQ(result.diagnostics[2].message, "`run` is a table");
   EXPECT_EQ(result.diagnostics[3].message, "--set takes KEY=VALUE");
-  EXPECT_EQ(result.diagnostics[4].message, "\"two\" is not a TOML value");
+  EXPECT_EQ(result.diagnostics[4].message, "invalid TOML value \"two\"");
 }
 
 }  // namespace

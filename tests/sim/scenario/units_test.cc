@@ -105,7 +105,7 @@ TEST(Units, RangesMayBePointsButNotRunBackwards) {
   EXPECT_TRUE(ParseRange("7s", Dimension::kDuration, &range).ok());
   EXPECT_EQ(range.low, range.high);
   const InputError bad = ParseRange("3ms..1ms", Dimension::kDuration, &range);
-  EXPECT_EQ(bad.help, "write the smaller end first: \"1ms..3ms\"");
+  EXPECT_EQ(bad.help, "write the smaller value first: \"1ms..3ms\"");
 }
 
 TEST(Units, DelaysTakeATail) {

@@ -132,14 +132,16 @@ std::string MessageOfHalt(std::string why, bool faulted) {
 }
 
 TEST(MessageOfAHalt, IsItsTopFramesOrItsLastWords) {
-  EXPECT_EQ(MessageOfHalt("db died of SIGABRT after: tick 5\n  at raise\n"
-                          "  at abort\n  at a\n  at b\n  at c\n  at d",
-                          false),
-            "db died of SIGABRT in a < b < c");
-  EXPECT_EQ(MessageOfHalt("db died of SIGSEGV after: serving", true),
+  EXPECT_EQ(
+      MessageOfHalt("db died of SIGABRT after printing: tick 5\n  at raise\n"
+                    "  at abort\n  at a\n  at b\n  at c\n  at d",
+                    false),
+      "db died of SIGABRT in a < b < c");
+  EXPECT_EQ(MessageOfHalt("db died of SIGSEGV after printing: serving", true),
             "db died of SIGSEGV");
-  EXPECT_EQ(MessageOfHalt("it exited with code 2 after: gap at 17", false),
-            "it exited with code 2: gap at #");
+  EXPECT_EQ(
+      MessageOfHalt("it exited with code 2 after printing: gap at 17", false),
+      "it exited with code 2: gap at #");
   EXPECT_NE(MessageOfHalt("it exited with code 2", false),
             MessageOfHalt("it exited with code 3", false));
 }

@@ -112,8 +112,8 @@ TEST_F(LostValuesTest, OfSeveralDroppedCopiesTheFirstOneNamesTheCause) {
       TraceLostValue(result_, {.kind = "lost-ack", .victim_op = 20}, 1);
   ASSERT_TRUE(value.has_value());
   EXPECT_EQ(value->Text(),
-            "v21 was at byte 4 of /log. The crash dropped it, or an earlier "
-            "value, because it was not synced. It also dropped the value from "
+            "v21 was at byte 4 of /log. The crash discarded unsynced data at "
+            "or before that offset. The crash also dropped the value from "
             "/db");
 }
 

@@ -196,7 +196,7 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheElectionBehindIt) {
   ASSERT_EQ(spells.size(), 1u);
   EXPECT_EQ(spells[0].time.from_ns, 8 * kSecond);
   EXPECT_EQ(spells[0].time.to_ns, 10 * kSecond);
-  EXPECT_EQ(spells[0].why, "no node led");
+  EXPECT_EQ(spells[0].why, "there was no leader");
 }
 
 TEST_F(ServiceLevelTest, ADeadPrimaryIsNotExplainedAsADeadBackup) {
@@ -239,6 +239,10 @@ TEST_F(ServiceLevelTest, APartitionDoesNotHideTheCrashOfTheLeader) {
   Leads("n2", 9 * kSecond, 2);
   AddFault(FaultKind::kPartition, NodeId(3), "c1 -> n3");
   EXPECT_EQ(Why(), "the leader n1 was down, and n2 took over at 9 s");
+  Leads("n3", 9900 * kMillisecond, 3);
+  EXPECT_EQ(Why(),
+            "the leader n1 was down, and the leader changed 2 times, until n3 "
+            "took over at 9.9 s");
 }
 
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByChangesOfTheLeader) {
@@ -267,7 +271,7 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheFaultsThatSlowNodesDown) {
   AddFault(FaultKind::kSlowDisk, NodeId(3), "n3");
   EXPECT_EQ(Why(), "the disk of n3 was slow");
   AddFault(FaultKind::kSlowCpu, NodeId(1), "n1");
-  EXPECT_EQ(Why(), "n1 computed slowly; the disk of n3 was slow");
+  EXPECT_EQ(Why(), "the CPU of n1 was slow; the disk of n3 was slow");
 }
 
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheTimeoutOfTheClients) {
@@ -289,8 +293,8 @@ TEST_F(ServiceLevelTest, AFastFailoverIsNotBlamedForTheTimeoutOfTheClients) {
   Leads("n2", 8200 * kMillisecond, 2);
   scenario_.workload.timeout = 2 * kSecond;
   EXPECT_TRUE(
-      Why().ends_with("(workload.timeout): the new leader began 1.8 s "
-                      "before they were served"))
+      Why().ends_with("(workload.timeout): they reached the new leader 1.8 s "
+                      "after it took over"))
       << Why();
   scenario_.workload.timeout = 100 * kMillisecond;
   EXPECT_EQ(Why(), "the leader n1 was down, and n2 took over at 8.2 s");
@@ -317,7 +321,7 @@ TEST_F(ServiceLevelTest, ALongDeadNodeCountsOnlyForAMissingMajority) {
 TEST_F(ServiceLevelTest, ASymptomDoesNotHideTheFaults) {
   AddFault(FaultKind::kIoError, NodeId(2), "n2").fired_at = 8 * kSecond;
   AddFault(FaultKind::kPartition, NodeId(9), "n9").fired_at = 8 * kSecond;
-  EXPECT_EQ(Why(), "no node led; the disk of n2 failed");
+  EXPECT_EQ(Why(), "there was no leader; the disk of n2 failed");
 }
 
 TEST_F(ServiceLevelTest, AConfigServiceThatIsDownIsNamed) {
@@ -331,7 +335,7 @@ TEST_F(ServiceLevelTest, AConfigServiceThatIsDownIsNamed) {
 TEST_F(ServiceLevelTest, ConflictsAndLostMessagesAreCausesToo) {
   Leads("n1", 0, 1);
   scenario_.network.quality.loss = 10'000;
-  EXPECT_EQ(Why(), "the network of the scenario loses messages");
+  EXPECT_EQ(Why(), "the scenario's network drops messages");
   scenario_.network.quality.loss = 0;
   const std::size_t txn = s_.history.CallTxn(
       {.op_id = 1'000'000, .attempts = 5}, {1'000'000, 8 * kSecond});
@@ -346,7 +350,7 @@ TEST_F(ServiceLevelTest, AShortFaultIsNamedAndAHarmlessLongOneIsNot) {
   LedgerEntry& brief = AddFault(FaultKind::kSlowCpu, NodeId(1), "n1");
   brief.fired_at = 8 * kSecond;
   brief.ended_at = 8200 * kMillisecond;
-  EXPECT_EQ(Why(), "n1 computed slowly");
+  EXPECT_EQ(Why(), "the CPU of n1 was slow");
 }
 
 TEST_F(ServiceLevelTest, FailedCallsAndOneLongCallAreNotEvenService) {
@@ -398,7 +402,7 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByABusyDisk) {
       SlowSpells(scenario_, result_, Streams(result_));
   ASSERT_EQ(spells.size(), 1u);
   EXPECT_EQ(spells[0].why,
-            "the disk of n1 was busy: up to 50 requests waited for it");
+            "the disk of n1 was busy: up to 50 requests were queued");
 }
 
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByADiskWithOneBusyUser) {
@@ -425,7 +429,7 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheWorkOfAStorageEngine) {
   EXPECT_EQ(Why(), "no response came in time");
   curve.disk_queue[8] = curve.disk_queue[9] = 50'000;
   EXPECT_EQ(Why(),
-            "the disk of n1 was busy: up to 50 requests waited for it while n1 "
+            "the disk of n1 was busy: up to 50 requests were queued while n1 "
             "merged 3,072 KiB and wrote 2 checkpoints");
   curve.disk_queue[8] = curve.disk_queue[9] = 0;
   curve.work[9] = {.received = 20 * kMiB};

@@ -89,9 +89,9 @@ TEST_F(UntestedTest, AReplicaThatServesNoLongerDoesNotConverge) {
   result_.refusing = {NodeId(1)};
   Verdict verdict = Judged();
   EXPECT_TRUE(verdict.passed());
-  EXPECT_EQ(CheckOf(verdict, "convergence").summary,
-            "2 of 3 replicas, 10 ms after the load ended; n1 does not serve "
-            "any more");
+  EXPECT_EQ(
+      CheckOf(verdict, "convergence").summary,
+      "2 of 3 replicas, 10 ms after the load ended; n1 is out of service");
   scenario_.expect.converges = kSecond;
   verdict = Judged();
   ASSERT_NE(verdict.failing(), nullptr);
@@ -142,8 +142,7 @@ TEST_F(UntestedTest, FaultsWithoutAnEffectTestNothing) {
   AddFault(0);
   const Verdict verdict = Judged();
   EXPECT_TRUE(verdict.undecided());
-  EXPECT_EQ(LineOf(verdict, "faults"),
-            "none of 2 planned faults had an effect");
+  EXPECT_EQ(LineOf(verdict, "faults"), "0 of 2 planned faults had an effect");
   // Random faults may have nothing to hit.
   scenario_.faults.random.emplace();
   EXPECT_TRUE(Judged().passed());
@@ -180,7 +179,7 @@ TEST_F(UntestedTest, APlantedBugMustBeReached) {
 
 TEST_F(UntestedTest, WithoutFaultsTheDesignWaivesAnswers) {
   EXPECT_EQ(WhyNotJudged(Judged()),
-            "the design guarantees nothing about the others");
+            "the design gives no guarantee for the others");
   Kv(scenario_).replication.primary_backup.ack = AckRule::kAsync;
   AddFault(1);
   EXPECT_EQ(WhyNotJudged(Judged()), "the others are waived because of faults");

@@ -132,7 +132,7 @@ void Monitor::Refuse(NodeId peer, const std::string& address) {
     if (Nanos& next = next_warning_[peer]; Now() >= next) {
       next = Now() + kWarnEvery;
       world_->log().Say("peer.refused",
-                        absl::StrCat(NodeName(peer), " is no member"));
+                        absl::StrCat(NodeName(peer), " is not a member"));
     }
   }
   bus_->Send(PartyOf(peer), EncodeReport({.no_member_at = at}));

@@ -10,11 +10,11 @@ namespace {
 // The name and the text of each Problem.
 constexpr std::pair<Slice, Slice> kWords[] = {
     {"none", "is healthy"},
-    {"silent", "does not answer the leader"},
-    {"disk_hangs", "has a disk that hangs"},
+    {"silent", "is not responding to the leader"},
+    {"disk_hangs", "has a stalled disk"},
     {"disk_full", "has a nearly full disk"},
-    {"recovers", "starts, or copies lost data from the others"},
-    {"behind", "does not keep up with the leader"}};
+    {"recovers", "is starting, or recovering lost data from its peers"},
+    {"behind", "is lagging behind the leader"}};
 
 void WriteGroup(const GroupReport& group, Writer& out) {
   out.Id(group.leader);

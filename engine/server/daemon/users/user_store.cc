@@ -64,9 +64,10 @@ absl::Status UserStore::Start(gateway::Users declared) {
                       ReadIfThere(absl::StrCat(folder_, kAppliedFile)));
   const std::optional<UserList> list = ReadUserList(saved_list_);
   if (!list && !saved_list_.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        path,
-        " is damaged: remove it, and the node takes the users from the log"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(path,
+                     " is corrupt: remove it, and the node will restore the "
+                     "users from the log"));
   }
   list_ = list.value_or(UserList());
   applied_ = saved_applied_;

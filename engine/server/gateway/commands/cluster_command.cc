@@ -139,9 +139,10 @@ void Connection::Cluster(Writer& out) const {
     out.Array(members.size());
     for (const Member& member : members) WriteShardNode(member, out);
   } else {
-    out.Error(absl::StrCat("ERR CLUSTER has no '", parser_[1].substr(0, 128),
-                           "'; it offers INFO, KEYSLOT, MYID, NODES, SHARDS "
-                           "and SLOTS. `wringer deploy` changes the cluster"));
+    out.Error(absl::StrCat(
+        "ERR unknown CLUSTER subcommand '", parser_[1].substr(0, 128),
+        "'; supported: INFO, KEYSLOT, MYID, NODES, SHARDS "
+        "and SLOTS. Use `wringer deploy` to manage the cluster"));
   }
 }
 

@@ -37,8 +37,8 @@ NodeId NodeOfName(Slice name) {
 void Connection::Group(resp::Writer& out) const {
   if (!is_operator_) {
     return out.Error(
-        "NOPERM GROUP needs a connection to admin.sock in the directory of the "
-        "node");
+        "NOPERM GROUP requires a connection to admin.sock in the node's "
+        "directory");
   }
   const std::string order = absl::AsciiStrToUpper(parser_[1]);
   std::vector<NodeId> nodes;
@@ -54,7 +54,7 @@ void Connection::Group(resp::Writer& out) const {
     const NodeId node = NodeOfName(parser_[i]);
     if (node == kNoNode) {
       return out.Error(absl::StrCat("ERR \"", parser_[i].substr(0, 128),
-                                    "\" is no node: write n1, n2 ..."));
+                                    "\" is not a node name; use n1, n2, ..."));
     }
     (reads_learners ? learners : nodes).push_back(node);
   }
@@ -72,7 +72,7 @@ void Connection::Group(resp::Writer& out) const {
         gateway_->host->BackUp(parser_.size() == 3 ? parser_[2] : Slice());
   } else {
     return out.Error(
-        "ERR write GROUP MEMBERS n1 n2 ... [LEARNERS n3 ...], GROUP LEADER "
+        "ERR usage: GROUP MEMBERS n1 n2 ... [LEARNERS n3 ...], GROUP LEADER "
         "[n1], GROUP BACKUP [place], or GROUP RELOAD");
   }
   if (refused.empty()) return out.Simple("OK");

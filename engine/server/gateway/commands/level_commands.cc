@@ -83,7 +83,7 @@ std::string Choose(Slice text, const std::vector<Kind>& offered, Parse parse,
                                     : std::string(pattern));
   }
   return absl::StrCat("ERR level '", text.substr(0, 128),
-                      "' is not offered; the levels are:", names);
+                      "' is not supported; the levels are:", names);
 }
 
 }  // namespace

@@ -233,7 +233,7 @@ void Connection::Acl(Writer& out) const {
   }
   if ((word != "USERS" && word != "LIST") || parser_.size() != 2) {
     return out.Error(
-        "ERR write ACL SETUSER name rule..., DELUSER name..., GETUSER name, "
+        "ERR usage: ACL SETUSER name rule..., DELUSER name..., GETUSER name, "
         "LIST, USERS, WHOAMI or LOG [count|RESET]");
   }
   out.Array(users.size());

@@ -40,7 +40,7 @@ std::optional<std::string> PrefixIn(Slice pattern) {
 std::string AddKeys(Slice pattern, Rights* rights) {
   const std::optional<std::string> prefix = PrefixIn(pattern);
   if (!prefix || prefix->find_first_of(" \n") != std::string::npos) {
-    return "a pattern must be a prefix without spaces and a star, such as "
+    return "a pattern must be a prefix without spaces, followed by *, such as "
            "~orders:*";
   }
   if (prefix->empty()) rights->prefixes.clear();
@@ -71,8 +71,8 @@ std::string ChangeRight(bool grants, Slice name, Rights* rights) {
   const bool common = name == "@connection" || name == "@transaction";
   if (!all && !admin && name != "@read" && name != "@write" &&
       !(common && grants)) {
-    return "the rights are @read, @write, @admin and @all; single commands "
-           "cannot be named";
+    return "only the categories @read, @write, @admin and @all are supported, "
+           "not individual commands";
   }
   if (all || name == "@read") rights->reads = grants;
   if (all || name == "@write") rights->writes = grants;

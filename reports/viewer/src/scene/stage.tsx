@@ -16,11 +16,11 @@ export interface Props {
 }
 
 const roleWords = (node: NodeState, narrow: boolean, alone: boolean) => {
-  if (!node.up) return narrow ? 'off' : 'is down';
-  if (alone) return node.role === Role.leader ? 'serves' : 'starting';
+  if (!node.up) return narrow ? 'off' : 'down';
+  if (alone) return node.role === Role.leader ? 'serving' : 'starting';
   if (node.role === Role.leader) return narrow ? `leads · ${node.term}` : `leader, term ${node.term}`;
   if (node.role === Role.candidate) return 'candidate';
-  if (node.role === Role.peer) return 'equal';
+  if (node.role === Role.peer) return 'peer';
   return node.role === Role.starting ? 'starting' : 'follower';
 };
 
@@ -118,9 +118,9 @@ function Client({ name, props }: { name: string; props: Props }) {
   const op = scene.operations.findLast((o) => o.client === number && o.at <= time);
   const wrong = op !== undefined && op === scene.wrong?.read && op.end <= time;
   let says = '';
-  if (op && op.end > time) says = `waits ${short(time - op.at)}`;
-  else if (op && !op.answered) says = op.failed ? 'was refused' : 'no answer';
-  else if (op) says = op.writes ? 'OK' : op.seen ? `gets ${scene.sign}${op.seen}` : 'gets nothing';
+  if (op && op.end > time) says = `waiting ${short(time - op.at)}`;
+  else if (op && !op.answered) says = op.failed ? 'failed' : 'no response';
+  else if (op) says = op.writes ? 'OK' : op.seen ? `gets ${scene.sign}${op.seen}` : 'not found';
   const slow = op !== undefined && op.end > time && time - op.at > 7 * scene.trip;
   if (box.h < 40) {
     const sign = !op || op.end <= time ? (op?.answered === false ? '×' : '') : '…';
@@ -134,7 +134,7 @@ function Client({ name, props }: { name: string; props: Props }) {
     <div class="party client" style={{ left: `${box.x}px`, top: `${box.y}px`, width: `${box.w}px` }}>
       <b>client {number}</b>
       <span class="now">{op && (op.deletes ? `deletes ${op.key}` : op.writes ? `writes ${op.key} = ${scene.sign}${op.id}` : `reads ${op.key}`)}</span>
-      <span class={`say${wrong || slow ? ' bad' : ''}`}>{says}{wrong && ', too old'}</span>
+      <span class={`say${wrong || slow ? ' bad' : ''}`}>{says}{wrong && ', stale'}</span>
     </div>
   );
 }
@@ -150,15 +150,15 @@ function labelOf(m: Message, scene: Scene, nodes: Map<string, NodeState>, picked
       const ids = log.slice(m.first - 1, m.first - 1 + m.count).filter(Boolean);
       return label(ids.length > 2 ? `${ids.length} writes` : ids.join(' ') || '·', ids.includes(picked));
     }
-    case Say.has: return label(`has ${log[m.first - 1] || '·'}`, log[m.first - 1] === picked, true);
+    case Say.has: return label(`ack ${log[m.first - 1] || '·'}`, log[m.first - 1] === picked, true);
     case Say.request: return op && label(op.writes ? String(op.id) : `${op.key}?`, op.id === picked);
     case Say.answer: return op && label(op.failed ? 'no' : op.writes ? 'OK' : op.seen ? `= ${op.seen}` : 'none', op.id === picked, true);
-    case Say.refusal: return op && label('not me', op.id === picked, true);
+    case Say.refusal: return op && label('refused', op.id === picked, true);
     case Say.askVote: return label('vote?');
     case Say.vote: return label('yes', false, true);
     case Say.noVote: return label('no', false, true);
-    case Say.noMatch: return label('not so', false, true);
-    case Say.snapshot: return label('all data');
+    case Say.noMatch: return label('mismatch', false, true);
+    case Say.snapshot: return label('snapshot');
     case Say.move: return label('keys');
     case Say.store: return label(String(m.first), m.first === picked);
     case Say.heartbeat: return label('');
@@ -219,8 +219,8 @@ function GroupFrame({ group, props }: { group: Group; props: Props }) {
       {held.map(({ text, state }) => (
         <i key={text} class={kHolds[state]} title={`${text} ${kHolds[state]}`}>{text}</i>
       ))}
-      {held.some(({ state }) => state === Holds.arrives) && <span>{places.phone ? 'copying' : 'copies them from the other group'}</span>}
-      {held.some(({ state }) => state === Holds.leaves) && <span>{places.phone ? 'stopped' : 'does not serve them any more'}</span>}
+      {held.some(({ state }) => state === Holds.arrives) && <span>{places.phone ? 'copying' : 'copying from the other group'}</span>}
+      {held.some(({ state }) => state === Holds.leaves) && <span>{places.phone ? 'stopped' : 'no longer serves these keys'}</span>}
     </div>
   );
 }
@@ -274,7 +274,7 @@ export function Stage(props: Props) {
         <NodeBox key={name} name={name} node={nodes.get(name)!} props={props} cells={cells} most={most} gone={gone} />
       )))}
       {props.children}
-      {props.unsure && <p class="dashed">Dashed: perhaps on disk.</p>}
+      {props.unsure && <p class="dashed">Dashed: may not be on disk.</p>}
       {!scene.byKey && logs.some(({ nodes: names, cells }) => names.some((name) => cells.some((at) => at > 0 && at <= nodes.get(name)!.begin)))
         && <p class="dashed">Underlined: in the snapshot, no longer in the log.</p>}
     </div>

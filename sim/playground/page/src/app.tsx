@@ -221,10 +221,10 @@ export function App({ runs }: { runs: Runs }) {
   return (
     <>
       <header class="top quiet">
-        <span><b>Wringer playground</b> &nbsp;The real database on a simulated network, slowed down to watch.</span>
+        <span><b>Wringer playground</b> &nbsp;The real database on a simulated network, in slow motion.</span>
         <span class="buttons">
           <button type="button" onClick={() => setChoosing(true)}>Open a scenario …</button>
-          <button type="button" onClick={() => setHelp(true)}>Signs and keys <kbd>?</kbd></button>
+          <button type="button" onClick={() => setHelp(true)}>Help <kbd>?</kbd></button>
         </span>
       </header>
       {problem && <p class="told" role="alert">{problem}</p>}

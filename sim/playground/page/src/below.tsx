@@ -25,15 +25,15 @@ function remedy(rivals: Rival[], design: Design, scene: Scene): string {
   const safe = rivals.filter((r) => r.scene && r.scene.lost.size === 0 && !r.scene.wrong);
   const price = (r: Rival) => r.scene!.costs.gap + 5 * r.scene!.costs.write;
   const [best] = safe.sort((a, b) => price(a) - price(b));
-  if (scene.lost.size === 0 && !scene.wrong) return 'Choose a row to see that run.';
-  if (rivals.some((r) => !r.scene)) return 'Running the others …';
-  if (!best) return 'None of these rules would have.';
+  if (scene.lost.size === 0 && !scene.wrong) return 'Select a row to see that run.';
+  if (rivals.some((r) => !r.scene)) return 'Running the alternatives …';
+  if (!best) return 'None of these policies would have helped.';
   const times = `A write then takes ${short(best.scene!.costs.write)} instead of ${short(scene.costs.write)}.`;
-  if (rivals.some((r) => r.design.bug !== design.bug && safe.includes(r))) return 'The same rule without the planted bug.';
+  if (rivals.some((r) => r.design.bug !== design.bug && safe.includes(r))) return 'The same policy without the planted bug.';
   if (best.design.reads !== design.reads) return `Reading ${kReads[best.design.reads].who}.`;
-  if (best.design.store !== design.store) return `Confirming only what is ${kStores[best.design.store].where}. ${times}`;
-  if (leaderless(design)) return `Asking two nodes for the newest version before each write. ${times}`;
-  return `Waiting for copies: when ${kRules[best.design.rule].who} must hold the write, nothing is lost. ${times}`;
+  if (best.design.store !== design.store) return `Acknowledging writes once they are ${kStores[best.design.store].where}. ${times}`;
+  if (leaderless(design)) return `Reading the latest version from two nodes before each write. ${times}`;
+  return `Waiting for replicas: if ${kRules[best.design.rule].who} must store each write, nothing is lost. ${times}`;
 }
 
 export const Rivals = memo(({ runs, rivals: designs, design, scene, choose }: {
@@ -45,12 +45,12 @@ export const Rivals = memo(({ runs, rivals: designs, design, scene, choose }: {
   return (
     <div>
       <h2>{lost > 0 ? `What would have saved ${lost === 1 ? 'this write' : `these ${lost} writes`}?`
-        : scene.wrong ? 'What would have prevented the old answer?' : 'The same faults under other rules'}</h2>
+        : scene.wrong ? 'What would have prevented the stale read?' : 'The same faults under other policies'}</h2>
       <p>{remedy(rivals, design, scene)}</p>
       <table>
         <thead><tr>
-          <th>OK means that the write<br />is {design.nodes === 1 ? '…' : 'held by'}</th><th>what goes<br />wrong</th>
-          <th>time of<br />a write</th><th>longest time<br />without writes</th>
+          <th>OK means the write<br />is {design.nodes === 1 ? '…' : 'stored by'}</th><th>what goes<br />wrong</th>
+          <th>write<br />latency</th><th>longest<br />write outage</th>
         </tr></thead>
         <tbody>
           {rivals.map(({ design: other, scene: run }) => {
@@ -79,7 +79,7 @@ export function Copy({ text, children }: { text: () => string; children: string 
       await navigator.clipboard.writeText(text());
       setSays('Copied');
     } catch {
-      setSays('Select it and copy');
+      setSays('Copy it manually');
     }
     setTimeout(() => setSays(''), 1200);
   };
@@ -88,13 +88,13 @@ export function Copy({ text, children }: { text: () => string; children: string 
 
 export const Reproduce = memo(({ design, scene, explain }: { design: Design; scene: Scene; explain: () => void }) => {
   const lines = scenarioLines(design);
-  const command = 'scripts/wringer run playground.toml --html page.html';
+  const command = 'scripts/wringer run playground.toml --html report.html';
   return (
     <div>
       <h2>Run it yourself</h2>
       <p class="quiet">
         Save this as <code>playground.toml</code>. Blue lines are your choices. The run prints the digest{' '}
-        <code>{scene.digest}</code>: it is this run, event for event.
+        <code>{scene.digest}</code>, because it reproduces this run exactly.
       </p>
       <div class="cmd"><code>{command}</code><Copy text={() => command}>Copy</Copy></div>
       <pre tabIndex={0} aria-label="The scenario as TOML">
@@ -103,7 +103,7 @@ export const Reproduce = memo(({ design, scene, explain }: { design: Design; sce
       <p class="buttons">
         <Copy text={() => `${lines.map((line) => line.text).join('\n')}\n`}>Copy the scenario</Copy>
         <Copy text={() => location.href}>Copy a link to this moment</Copy>
-        <button type="button" onClick={explain}>Open its report</button>
+        <button type="button" onClick={explain}>Open the report</button>
       </p>
     </div>
   );

@@ -33,17 +33,17 @@ export function Break({ name, narrow, design, scene, add, remove }: Breaking & {
       {last ? (
         <button type="button" aria-label={`Undo: ${kFaults[last.kind].now(whoText(last))}`} onClick={() => remove(last)}>undo</button>
       ) : (
-        <button type="button" aria-label={`Cut the power of ${name}`} onClick={() => add('power', name)}>
+        <button type="button" aria-label={`Cut power to ${name}`} onClick={() => add('power', name)}>
           {narrow ? 'unplug' : 'cut power'}
         </button>
       )}
-      <select aria-label={`Other faults of ${name}`} value="" onChange={(e) => choose(e.currentTarget.value)}>
-        <option value="" disabled>{`What happens to ${name}?`}</option>
+      <select aria-label={`Other faults for ${name}`} value="" onChange={(e) => choose(e.currentTarget.value)}>
+        <option value="" disabled>{`Inject a fault into ${name}`}</option>
         {faultsOfNode(design.nodes).map(([kind, fault]) => (
           <option key={kind} value={kind}>{fault.menu}</option>
         ))}
         {links.map((other) => (
-          <option key={other} value={`link:${other}`}>{cutOf(design, name, other) ? 'repair' : 'cut'} its link to {other}</option>
+          <option key={other} value={`link:${other}`}>{cutOf(design, name, other) ? 'restore' : 'cut'} its link to {other}</option>
         ))}
       </select>
     </span>
@@ -57,7 +57,7 @@ function LinkButton({ index, other, design, places, add, remove }: Breaking & { 
   const cut = cutOf(design, 'n1', other);
   return (
     <button type="button" class={`linkcut${cut ? ' on' : ''}`}
-      aria-label={`${cut ? 'Do not cut' : 'Cut'} the link between n1 and ${other}`}
+      aria-label={`${cut ? 'Restore' : 'Cut'} the link between n1 and ${other}`}
       style={{ left: `${(p[0] + q[0]) / 2 + away[0]}px`, top: `${(p[1] + q[1]) / 2 + away[1]}px` }}
       onClick={() => (cut ? remove(cut) : add('link', 'n1', other))}>
       {cut ? 'undo cut' : 'cut'}
@@ -77,12 +77,12 @@ function LinkLines({ design, scene, places, add, remove }: Breaking) {
         const press = () => (cut ? remove(cut) : add('link', a, b));
         return (
           <line key={a + b} x1={p[0]} y1={p[1]} x2={q[0]} y2={q[1]} role="button" tabindex={0}
-            aria-label={`${cut ? 'Do not cut' : 'Cut'} the link between ${a} and ${b}`} onClick={press}
+            aria-label={`${cut ? 'Restore' : 'Cut'} the link between ${a} and ${b}`} onClick={press}
             onKeyDown={(e) => {
               if (e.key !== 'Enter' && e.key !== ' ') return;
               e.preventDefault();
               press();
-            }}><title>{cut ? 'repair this link' : 'cut this link'}</title></line>
+            }}><title>{cut ? 'restore this link' : 'cut this link'}</title></line>
         );
       })}
     </svg>

@@ -45,32 +45,32 @@ function More({ design, change }: { design: Design; change: (to: Partial<Design>
   const equal = leaderless(design);
   const summary = [
     alone ? '1 node' : `${design.nodes} nodes${design.groups > 1 ? ' in two groups' : ''}`, count(design.clients, 'client'),
-    ...(alone ? [`data in ${kEngines[design.engine]}`] : equal ? ['no leader'] : [`reads ${kReads[design.reads].who}`]), `seed ${design.seed}`,
+    ...(alone ? [kEngines[design.engine]] : equal ? ['no leader'] : [`reads ${kReads[design.reads].who}`]), `seed ${design.seed}`,
     ...(design.bug === 'none' ? [] : [`planted bug: ${kBugs[design.bug].text}`]),
   ];
   return (
     <details class="more">
       <summary>More: {summary.join(', ')}</summary>
       <div class="extra">
-        <Select legend="Nodes" names={[...numbers(1, 3, 4, 5, 6, 7), ['groups', '6, which share the keys']]}
+        <Select legend="Nodes" names={[...numbers(1, 3, 4, 5, 6, 7), ['groups', '6, in two groups']]}
           value={design.groups > 1 ? 'groups' : String(design.nodes)}
           choose={(nodes) => change(nodes === 'groups' ? { nodes: 6, groups: 2, rule: 'majority', store: 'disk', faults: [] }
             : { nodes: Number(nodes), groups: 1, faults: [] })} />
         {!alone && design.groups === 1 && (
-          <Select legend="Leader" names={[['one', 'one node'], ['none', 'none, all are equal']]} value={equal ? 'none' : 'one'}
+          <Select legend="Leader" names={[['one', 'one node'], ['none', 'none (leaderless)']]} value={equal ? 'none' : 'one'}
             choose={(leader) => change({ rule: leader === 'one' ? 'majority' : 'clock' })} />
         )}
         <Select legend="Clients" names={numbers(1, 2, 3, 6, 12)} value={String(design.clients)}
           choose={(clients) => change({ clients: Number(clients) })} />
-        {!alone && !equal && <Select legend="They read" names={texts(kReads, (reads) => reads.who)} value={design.reads}
+        {!alone && !equal && <Select legend="Reads" names={texts(kReads, (reads) => reads.who)} value={design.reads}
           choose={(reads) => change({ reads })} />}
-        <Select legend="Data in" names={texts(kEngines, (engine) => engine)} value={design.engine}
+        <Select legend="Storage engine" names={texts(kEngines, (engine) => engine)} value={design.engine}
           choose={(engine) => change({ engine })} />
         <Select legend="Planted bug" names={texts(kBugs, (bug) => bug.text)} value={design.bug}
           choose={(bug) => change({ bug })} />
         <label>Seed <input type="number" min="1" max="999999" value={design.seed}
           onChange={(e) => change({ seed: Math.max(1, Math.floor(Number(e.currentTarget.value)) || 1) })} /></label>
-        <button type="button" onClick={() => change({ seed: design.seed + 1 })}>another one</button>
+        <button type="button" onClick={() => change({ seed: design.seed + 1 })}>next seed</button>
       </div>
     </details>
   );
@@ -80,14 +80,14 @@ export const Rules = memo(({ design, change }: { design: Design; change: (to: Pa
   const alone = design.nodes === 1;
   return (
     <form class="rules" onSubmit={(e) => e.preventDefault()}>
-      {design.groups > 1 && <p>OK means that a majority of the group has the write on disk.</p>}
+      {design.groups > 1 && <p>OK means a majority of the group has the write on disk.</p>}
       {!alone && design.groups === 1 && (
-        <Choice name="rule" legend="OK means that the write is held by" value={design.rule}
+        <Choice name="rule" legend="OK means the write is stored by" value={design.rule}
           options={rulesOf(design).map((rule) => [rule, kRules[rule].who, kRules[rule].term])}
           choose={(rule) => change({ rule })} />
       )}
       {design.groups === 1 && (
-        <Choice name="store" legend={alone ? 'OK means that the write is' : 'Held where'} hidden={!alone} value={design.store}
+        <Choice name="store" legend={alone ? 'OK means the write is' : 'Where the write is stored'} hidden={!alone} value={design.store}
           options={storesOf(design).map((store) => [store, kStores[store].where, kStores[store].term])}
           choose={(store) => change({ store })} />
       )}
@@ -103,10 +103,10 @@ export function Move({ player, scene, picked, pick }: {
 }) {
   return (
     <MoveBar player={player} speeds={kSpeeds}>
-      <label class="quiet">Follow the write{' '}
+      <label class="quiet">Follow write{' '}
         <select value={picked} onChange={(e) => pick(Number(e.currentTarget.value))}>
           {scene.operations.filter((op) => op.writes).map((op) => (
-            <option key={op.id} value={op.id}>{op.key} = {op.id}{op.lost ? ' (lost)' : op.answered ? '' : ' (no answer)'}</option>
+            <option key={op.id} value={op.id}>{op.key} = {op.id}{op.lost ? ' (lost)' : op.answered ? '' : ' (no response)'}</option>
           ))}
         </select>
       </label>
@@ -117,7 +117,7 @@ export function Move({ player, scene, picked, pick }: {
 export function Life({ steps, time, digits = 3, seek }: { steps: Step[]; time: number; digits?: number; seek: (to: number) => void }) {
   const here = steps.findLastIndex((step) => step.at <= time);
   return (
-    <ol class="story" aria-label="The life of this write">
+    <ol class="story" aria-label="History of this write">
       {steps.map((step, i) => (
         <li key={i} class={`${step.sign}${i < here ? ' past' : i === here ? ' here' : ''}`}>
           <button type="button" aria-current={i === here ? 'step' : undefined} onClick={() => seek(step.at + 0.5)}>
@@ -133,20 +133,20 @@ export function Life({ steps, time, digits = 3, seek }: { steps: Step[]; time: n
 export function Keys({ close }: { close: () => void }) {
   return (
     <dialog ref={(dialog) => { if (dialog && !dialog.open) dialog.showModal(); }} onClose={close}>
-      <h2>Signs</h2>
+      <h2>Legend</h2>
       <dl>
-        <dt><i class="s w" /></dt><dd>a write; <i class="s" /> a read; <i class="s x" /> no answer</dd>
-        <dt><i class="s w it" /></dt><dd>the write that you follow, and where it is held</dd>
-        <dt><i class="s w lost" /></dt><dd>a write that was confirmed and is lost</dd>
+        <dt><i class="s w" /></dt><dd>a write; <i class="s" /> a read; <i class="s x" /> no response</dd>
+        <dt><i class="s w it" /></dt><dd>the write you are following, and where it is stored</dd>
+        <dt><i class="s w lost" /></dt><dd>an acknowledged write that was lost</dd>
       </dl>
-      <h2>Keys</h2>
+      <h2>Keyboard shortcuts</h2>
       <dl>
-        <dt><kbd>Space</kbd></dt><dd>play, pause</dd>
-        <dt><kbd>←</kbd> <kbd>→</kbd></dt><dd>one event back, forward</dd>
-        <dt><kbd>k</kbd> <kbd>j</kbd></dt><dd>one step in the life of the write back, forward</dd>
-        <dt><kbd>1</kbd> to <kbd>4</kbd></dt><dd>the rule for OK</dd>
-        <dt><kbd>d</kbd></dt><dd>disk or memory</dd>
-        <dt><kbd>Tab</kbd></dt><dd>every node, link and fault; arrows move a fault, Delete removes it</dd>
+        <dt><kbd>Space</kbd></dt><dd>play or pause</dd>
+        <dt><kbd>←</kbd> <kbd>→</kbd></dt><dd>previous or next event</dd>
+        <dt><kbd>k</kbd> <kbd>j</kbd></dt><dd>previous or next step of the followed write</dd>
+        <dt><kbd>1</kbd> to <kbd>4</kbd></dt><dd>choose the acknowledgement policy</dd>
+        <dt><kbd>d</kbd></dt><dd>switch between disk and memory</dd>
+        <dt><kbd>Tab</kbd></dt><dd>select a node, link or fault; the arrow keys move a fault, and Delete removes it</dd>
       </dl>
       <form method="dialog"><button>Close</button></form>
     </dialog>

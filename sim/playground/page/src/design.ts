@@ -26,11 +26,11 @@ export const kLength = 3400;  // ms
 
 export const kRules: Record<Rule, { who: string; term: string }> = {
   leader: { who: 'the leader', term: 'async' },
-  one: { who: 'one more', term: 'semi-sync' },
-  all: { who: 'all', term: 'sync' },
+  one: { who: 'two nodes', term: 'semi-sync' },
+  all: { who: 'all nodes', term: 'sync' },
   majority: { who: 'a majority', term: 'Raft' },
   clock: { who: 'any two', term: 'last writer wins' },
-  asked: { who: 'any two, asked first', term: 'ABD' },
+  asked: { who: 'any two, read first', term: 'ABD' },
 };
 // True if the design has no leader, so that any node accepts writes.
 export const leaderless = ({ nodes, rule }: Design) => nodes > 1 && (rule === 'clock' || rule === 'asked');
@@ -40,7 +40,7 @@ export function rulesOf(design: Design): Rule[] {
 }
 export const kStores: Record<Store, { where: string; term: string }> = {
   disk: { where: 'on disk', term: 'sync first' },
-  group: { where: 'on disk, with others', term: 'one sync for many' },
+  group: { where: 'on disk, batched', term: 'group commit' },
   memory: { where: 'in memory', term: 'sync later' },
 };
 // Group commit is offered only for one node, where a write waits only for the
@@ -48,22 +48,22 @@ export const kStores: Record<Store, { where: string; term: string }> = {
 export const storesOf = ({ nodes, groups, store }: Design) => (groups > 1 ? ['disk'] as Store[]
   : (Object.keys(kStores) as Store[]).filter((name) => name !== 'group' || nodes === 1 || store === 'group'));
 export const kReads: Record<Reads, { who: string; about: string }> = {
-  leader: { who: 'from the leader', about: 'as it believes to be' },
-  any: { who: 'from any node', about: 'fast, perhaps old' },
-  session: { who: 'from any node that knows my writes', about: 'session' },
-  strong: { who: 'with proof that it still leads', about: 'strong' },
+  leader: { who: 'from the leader', about: 'no leadership check' },
+  any: { who: 'from any node', about: 'fast, may be stale' },
+  session: { who: 'from any node with the client’s writes', about: 'session' },
+  strong: { who: 'from the leader, after a leadership check', about: 'strong' },
 };
 
 export const kEngines: Record<Engine, string> = {
-  memory: 'a map in memory', lsm: 'sorted tables (LSM)', btree: 'a tree of pages (B-tree)',
+  memory: 'in-memory map', lsm: 'LSM tree', btree: 'B-tree',
 };
 // Bugs known from other systems, planted on purpose.
 export const kBugs: Record<string, { text: string; mutants: string[] }> = {
   none: { text: 'none', mutants: [] },
   votes: { text: 'a node with an empty disk votes', mutants: ['raft_wiped_node_votes'] },
-  unmatched: { text: 'a node executes writes that it has not compared', mutants: ['raft_commits_unmatched'] },
-  early: { text: 'a write counts as synced too early', mutants: ['wal_ack_before_sync'] },
-  tail: { text: 'a node writes behind half a record', mutants: ['wal_append_after_torn_tail'] },
+  unmatched: { text: 'a follower applies unmatched log entries', mutants: ['raft_commits_unmatched'] },
+  early: { text: 'a write is acknowledged before its sync', mutants: ['wal_ack_before_sync'] },
+  tail: { text: 'a node appends after a torn record', mutants: ['wal_append_after_torn_tail'] },
   owners: { text: 'keys get a new owner before the old one stops', mutants: ['shard_grant_before_freeze'] },
 };
 

@@ -42,7 +42,7 @@ export class Engine {
       for (let i = 0; i < Math.min(4, Math.max(2, cores)); i += 1) this.start();
       this.next();
     }, (problem) => {
-      this.broken = new Error(`The simulator does not start: ${problem}`);
+      this.broken = new Error(`The simulator failed to start: ${problem}`);
       for (const job of this.waiting) job.failed(this.broken);
     });
   }

@@ -11,7 +11,7 @@ export interface Fault {
 
 interface FaultKind {
   menu: string;  // label of the button
-  now: (who: string) => string;       // "n1 is frozen"
+  now: (who: string) => string;       // "n1 is paused"
   short: string;  // label on the timeline
   for: number;  // default duration in ms
   toml: (fault: Fault) => string;  // TOML keys for this kind
@@ -28,109 +28,109 @@ export const kFaults: Record<string, FaultKind> = {
     now: (who) => verb(who, 'loses power', 'lose power'),
   },
   half: {
-    menu: 'cut the power while it writes', short: 'off, half written', for: 700, toml: ofNode('power-loss', 'keep = "50%"'),
-    now: (who) => verb(who, 'loses power in the middle of a record', 'lose power in the middle of a record'),
+    menu: 'cut the power during a write', short: 'off, torn write', for: 700, toml: ofNode('power-loss', 'keep = "50%"'),
+    now: (who) => verb(who, 'loses power during a write', 'lose power during a write'),
   },
   crash: {
     menu: 'crash the process', short: 'crashed', for: 700, toml: ofNode('crash'),
     now: (who) => verb(who, 'crashes', 'crash'),
   },
   system: {
-    menu: 'crash the operating system', short: 'system crashed', for: 700, toml: ofNode('os-crash', 'keep = "0%"'),
-    now: (who) => `the system of ${who} crashes`,
+    menu: 'crash the operating system', short: 'OS crash', for: 700, toml: ofNode('os-crash', 'keep = "0%"'),
+    now: (who) => `the OS on ${who} crashes`,
   },
   freeze: {
-    menu: 'freeze it', short: 'frozen', for: 1000, toml: ofNode('pause'),
-    now: (who) => verb(who, 'is frozen', 'are frozen'),
+    menu: 'pause the process', short: 'paused', for: 1000, toml: ofNode('pause'),
+    now: (who) => verb(who, 'is paused', 'are paused'),
   },
   busy: {
-    menu: 'make its processor 100 times slower', short: 'slow processor', for: 1000, toml: ofNode('slow-cpu', 'factor = 100'),
-    now: (who) => `the processor of ${who} becomes slow`,
+    menu: 'make its CPU 100 times slower', short: 'slow CPU', for: 1000, toml: ofNode('slow-cpu', 'factor = 100'),
+    now: (who) => `the CPU on ${who} slows down`,
   },
   alone: {
-    menu: 'cut it off from all others', short: 'cut off', for: 1200,
+    menu: 'cut it off from the other nodes', short: 'cut off', for: 1200,
     toml: (fault) => `do = "partition", isolate = "${fault.node}"`,
     now: (who) => `${who} is cut off`,
   },
   deaf: {
-    menu: 'let it send, but not receive', short: 'receives nothing', for: 1200,
+    menu: 'drop its incoming messages', short: 'cannot receive', for: 1200,
     toml: (fault) => `do = "partition", from = "all", to = "${fault.node}"`,
-    now: (who) => `${who} receives nothing`,
+    now: (who) => `${who} cannot receive messages`,
   },
   lossy: {
-    menu: 'lose half of what it sends', short: 'loses messages', for: 1200,
+    menu: 'drop half of its outgoing messages', short: 'drops messages', for: 1200,
     toml: (fault) => `do = "link", from = "${fault.node}", to = "all", loss = "50%"`,
-    now: (who) => `half of what ${who} sends is lost`,
+    now: (who) => `half of the messages from ${who} are dropped`,
   },
   late: {
-    menu: 'hold back what it sends', short: 'messages held', for: 1000,
+    menu: 'delay its outgoing messages', short: 'sends delayed', for: 1000,
     toml: (fault) => `do = "link", from = "${fault.node}", to = "all", hold = true`,
-    now: (who) => `what ${who} sends arrives late`,
+    now: (who) => `messages from ${who} are delayed`,
   },
   wipe: {
-    menu: 'give it an empty disk', short: 'new disk', for: 300, toml: ofNode('wipe'),
+    menu: 'wipe its disk', short: 'disk wiped', for: 300, toml: ofNode('wipe'),
     now: (who) => verb(who, 'gets an empty disk', 'get empty disks'),
   },
   backup: {
     menu: 'restore its disk from a backup', short: 'old disk', for: 700, toml: ofNode('old-disk'),
-    now: (who) => `the disk of ${who} is saved, and soon restored`,
+    now: (who) => `the disk on ${who} is backed up, then rolled back`,
   },
   foreign: {
-    menu: 'give it the disk of another node', short: 'foreign disk', for: 700,
+    menu: 'give it another node’s disk', short: 'wrong disk', for: 700,
     toml: (fault) => `do = "foreign-disk", node = "${fault.node}", from = "${fault.node === 'n1' ? 'n2' : 'n1'}"`,
-    now: (who) => `${who} gets the disk of another node`,
+    now: (who) => `${who} gets another node’s disk`,
   },
   slow: {
     menu: 'make its disk 20 times slower', short: 'slow disk', for: 1000, toml: ofNode('slow-disk', 'factor = 20'),
-    now: (who) => `the disk of ${who} becomes slow`,
+    now: (who) => `the disk on ${who} slows down`,
   },
   full: {
     menu: 'fill its disk', short: 'disk full', for: 1000, toml: ofNode('disk-full'),
-    now: (who) => `the disk of ${who} is full`,
+    now: (who) => `the disk on ${who} is full`,
   },
   errors: {
-    menu: 'let its disk report errors', short: 'disk errors', for: 700,
-    toml: ofNode('io-error', 'on = "write", errors = 3'), now: (who) => `writes to the disk of ${who} fail`,
+    menu: 'make its disk writes fail', short: 'disk errors', for: 700,
+    toml: ofNode('io-error', 'on = "write", errors = 3'), now: (who) => `disk writes on ${who} fail`,
   },
   hang: {
-    menu: 'let its disk hang', short: 'disk hangs', for: 700, toml: ofNode('io-hang', 'on = ["write", "sync"]'),
-    now: (who) => `the disk of ${who} does not answer`,
+    menu: 'make its disk hang', short: 'disk hangs', for: 700, toml: ofNode('io-hang', 'on = ["write", "sync"]'),
+    now: (who) => `the disk on ${who} hangs`,
   },
   liar: {
-    menu: 'let its disk lie about syncs', short: 'ignores syncs', for: 1200, toml: ofNode('ignored-sync'),
-    now: (who) => `the disk of ${who} says “synced” and does nothing`,
+    menu: 'make its disk ignore syncs', short: 'ignores syncs', for: 1200, toml: ofNode('ignored-sync'),
+    now: (who) => `the disk on ${who} ignores syncs`,
   },
   forgets: {
-    menu: 'let its disk forget writes', short: 'loses writes', for: 700, toml: ofNode('lost-write', 'writes = 0'),
-    now: (who) => `the disk of ${who} forgets writes`,
+    menu: 'make its disk lose writes', short: 'loses writes', for: 700, toml: ofNode('lost-write', 'writes = 0'),
+    now: (who) => `the disk on ${who} silently loses writes`,
   },
   mistakes: {
-    menu: 'let its disk read wrong places', short: 'wrong reads', for: 700, toml: ofNode('misdirected-read', 'reads = 3'),
-    now: (who) => `the disk of ${who} reads wrong places`,
+    menu: 'make its disk read the wrong blocks', short: 'bad reads', for: 700, toml: ofNode('misdirected-read', 'reads = 3'),
+    now: (who) => `the disk on ${who} reads the wrong blocks`,
   },
   rot: {
-    menu: 'flip a bit on its disk', short: 'bit flips', for: 0, toml: ofNode('bit-rot', 'bits = 1'),
-    now: (who) => `a bit flips on the disk of ${who}`,
+    menu: 'flip a bit on its disk', short: 'bit flip', for: 0, toml: ofNode('bit-rot', 'bits = 1'),
+    now: (who) => `the disk on ${who} flips a bit`,
   },
   sector: {
-    menu: 'break a sector of its disk', short: 'bad sector', for: 0, toml: ofNode('bad-sector'),
-    now: (who) => `a sector of the disk of ${who} breaks`,
+    menu: 'make a disk sector unreadable', short: 'bad sector', for: 0, toml: ofNode('bad-sector'),
+    now: (who) => `a disk sector on ${who} becomes unreadable`,
   },
   clock: {
     menu: 'set its clock back by 2 s', short: 'clock −2 s', for: 0, toml: ofNode('clock-step', 'by = "-2s"'),
-    now: (who) => `the clock of ${who} jumps back`,
+    now: (who) => `the clock on ${who} jumps back 2 s`,
   },
   ahead: {
     menu: 'set its clock forward by 2 s', short: 'clock +2 s', for: 0, toml: ofNode('clock-step', 'by = "2s"'),
-    now: (who) => `the clock of ${who} jumps 2 s ahead`,
+    now: (who) => `the clock on ${who} jumps forward 2 s`,
   },
   drift: {
-    menu: 'let its clock run half as fast again', short: 'fast clock', for: 1500, toml: ofNode('clock-drift', 'rate = "500000ppm"'),
-    now: (who) => `the clock of ${who} runs too fast`,
+    menu: 'make its clock run 50% fast', short: 'clock drift', for: 1500, toml: ofNode('clock-drift', 'rate = "500000ppm"'),
+    now: (who) => `the clock on ${who} runs 50% fast`,
   },
   still: {
-    menu: 'stop its clock', short: 'clock stands', for: 1000, toml: ofNode('clock-freeze'),
-    now: (who) => `the clock of ${who} stands still`,
+    menu: 'stop its clock', short: 'clock stopped', for: 1000, toml: ofNode('clock-freeze'),
+    now: (who) => `the clock on ${who} stops`,
   },
   move: {
     menu: 'move its keys', short: 'keys move', for: 0, toml: () => 'do = "move-shard", key = "k0", group = 3',

@@ -73,7 +73,7 @@ async function textOf({ name, text }: FileRun): Promise<string> {
   if (text !== undefined) return text;
   const { kExamples } = await import('./examples.ts');
   const known = kExamples.get(name);
-  if (known === undefined) throw new Error(`There is no scenario ${name}.`);
+  if (known === undefined) throw new Error(`Scenario not found: ${name}`);
   return known;
 }
 
@@ -83,7 +83,7 @@ function refusal(text: string, { name, settings }: FileRun): string {
   const asked = settings.findLast((setting) => setting.startsWith('storage.engine='));
   if ((asked?.split('=')[1] ?? engines.at(-1)) !== 'sqlite') return '';
   const path = name.includes('/') ? `scenarios/${name}` : name;
-  return `This scenario stores its data in SQLite, which is not part of this page. Run it yourself:\n\nscripts/wringer run ${path} --html page.html`;
+  return `This scenario requires SQLite, which the playground does not include. Run it from the command line:\n\nscripts/wringer run ${path} --html report.html`;
 }
 
 export function seedOf(text: string, { settings }: FileRun): string {
@@ -130,7 +130,7 @@ async function run(runs: Runs, file: FileRun): Promise<{ result: Result; judged:
     result: {
       page: URL.createObjectURL(new Blob([html], { type: 'text/html' })), live, title: titleOf(text), seed,
       figure: new DOMParser().parseFromString(html, 'text/html').querySelector('figure.anomaly')?.outerHTML ?? '',
-      head: doc.head, why: [doc.what, doc.why].filter(Boolean).join(' '), command: `scripts/${doc.repro} --html page.html`,
+      head: doc.head, why: [doc.what, doc.why].filter(Boolean).join(' '), command: `scripts/${doc.repro} --html report.html`,
     },
   };
 }
@@ -140,8 +140,8 @@ function Remedies({ live, choose }: { live: Shown; choose: (settings: string[]) 
   if (live.remedies.length === 0) return null;
   return (
     <section class="luck">
-      <h2>What would have helped?</h2>
-      <p class="quiet">The same seed and faults, run again. Nothing was lost, and no answer was wrong, with:</p>
+      <h2>Possible fixes</h2>
+      <p class="quiet">The run was repeated with the same seed and faults. Each of these changes prevented the violation:</p>
       <ul class="try">
         {live.remedies.map(({ text, detail, settings }) => (
           <li key={text}><span /><span>{text}</span><button type="button" onClick={() => choose(settings)}>show me</button>
@@ -177,7 +177,7 @@ export function FileView({ runs, file, change, close, told }: {
   const set = (to: Partial<FileRun>) => change({ ...file, ...to });
   const live = shown?.live;
   return (
-    <section aria-label="A scenario file" aria-busy={busy}>
+    <section aria-label="Scenario file" aria-busy={busy}>
       <p class="filebar">
         <button type="button" onClick={close}>‹ Back to the cluster</button>
         <b>{shown?.title || name}</b>
@@ -211,7 +211,7 @@ export function FileView({ runs, file, change, close, told }: {
         <>
           <div class="cmd"><code>{shown.command}</code><Copy text={() => shown.command}>Copy</Copy></div>
           <p class="buttons"><button type="button" aria-expanded={report} onClick={() => set({ report: !report })}>
-            {report ? 'Close the report' : 'Open its report'}</button></p>
+            {report ? 'Close the report' : 'Open the report'}</button></p>
           {report && <Report address={shown.page} title={shown.title} />}
         </>
       )}

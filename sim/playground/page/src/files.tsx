@@ -25,8 +25,8 @@ function filesAt(scene: SceneWithFiles, time: number): FileSize[] {
 }
 
 const kAbout: [RegExp, string][] = [
-  [/\.seg$/, 'log'], [/\/log\/meta/, 'term and vote'], [/manifest/, 'which tables count'],
-  [/\/table-/, 'sorted table'], [/\/tree/, 'tree of pages'], [/./, 'data'],
+  [/\.seg$/, 'log'], [/\/log\/meta/, 'term and vote'], [/manifest/, 'list of live tables'],
+  [/\/table-/, 'sorted table'], [/\/tree/, 'B-tree'], [/./, 'data'],
 ];
 const about = (path: string) => kAbout.find(([name]) => name.test(path))![1];
 const size = (bytes: number) => (bytes < 512 ? `${bytes} B` : `${(bytes / 1024).toFixed(1)} KB`);
@@ -39,8 +39,8 @@ export function Files({ scene, time, place }: { scene: SceneWithFiles; time: num
   const files = filesAt(scene, time);
   return (
     <div class="files" style={place && { position: 'absolute', left: `${place.left}px`, width: `${place.width}px`, top: '10px' }}
-      role="group" aria-label={`Files of n1 at ${seconds(time)}`}>
-      <h3>Files of n1</h3>
+      role="group" aria-label={`Files on n1 at ${seconds(time)}`}>
+      <h3>Files on n1</h3>
       <table>
         {files.map((file) => (
           <tr key={file.path}>

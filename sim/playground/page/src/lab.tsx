@@ -32,7 +32,7 @@ export const LabPanel = memo(({ lab: number, progress, open, guess, show }: Prop
       <h2 ref={title} tabIndex={-1}>{lab.name}</h2>
       {lab.text.map((text) => <p key={text}>{text}</p>)}
       <fieldset>
-        <legend>Before you try: {lab.question}</legend>
+        <legend>Predict: {lab.question}</legend>
         {lab.answers.map((answer, i) => (
           <label key={answer}>
             <input type="radio" name="guess" checked={progress.guess === i} onChange={() => guess(i)} />
@@ -40,7 +40,7 @@ export const LabPanel = memo(({ lab: number, progress, open, guess, show }: Prop
           </label>
         ))}
       </fieldset>
-      <h3>Try</h3>
+      <h3>Try it</h3>
       <ul class="try">
         {lab.tasks.map((task, i) => {
           const result = progress.results[i];
@@ -56,13 +56,13 @@ export const LabPanel = memo(({ lab: number, progress, open, guess, show }: Prop
       </ul>
       {explained ? (
         <div class="why" role="status">
-          <h3>{progress.guess === undefined ? 'Why?' : progress.guess === lab.right ? 'You were right. Why?' : 'Not quite. Why?'}</h3>
+          <h3>{progress.guess === undefined ? 'Explanation' : progress.guess === lab.right ? 'Correct. Here is why.' : 'Not quite. Here is why.'}</h3>
           {lab.why.map((text) => <p key={text}>{text}</p>)}
           {next && <p><button type="button" onClick={openNext}>Next lab: {next.name}</button></p>}
         </div>
       ) : (
         <p class="quiet">
-          {tried ? 'Choose your answer above to see the explanation. ' : 'The explanation follows when you have answered and tried. '}
+          {tried ? 'Choose an answer above to see the explanation. ' : 'Make a prediction and finish the tasks to see the explanation. '}
           <button type="button" onClick={() => setAsked(number)}>Show it now</button>
         </p>
       )}

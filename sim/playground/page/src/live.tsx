@@ -60,7 +60,7 @@ export async function read(html: string): Promise<{ doc: Document; live: Shown |
   const doc = readDocument(page);
   const [ops, messages, logs] = await Promise.all([
     readOperations(doc.ops, page), readMessages(doc.msgs, page), readLogs(doc.logs, page)]);
-  if (logs.length === 0) return { doc, live: 'There is no picture of the nodes: this kind of replication has no log that could be drawn.' };
+  if (logs.length === 0) return { doc, live: 'No diagram is available, because this replication model has no log to show.' };
   const story = doc.stories[0] ?? null;
   const scene = sceneOf(doc, ops, messages, logs, story);
   const write = writeOf(scene, ops, story);

@@ -5,10 +5,10 @@ import { type FileRun, titleOf } from './file.tsx';
 
 // The topics of `wringer scenario list` (reports/render/gallery.cc), by tags.
 const kTopics: [string, RegExp][] = [
-  ['Lost writes', /durability|failover|semi-sync/], ['Old answers', /reads|staleness|visibility/],
+  ['Lost writes', /durability|failover|semi-sync/], ['Stale reads', /reads|staleness|visibility/],
   ['Two leaders', /split-brain|config|detector/], ['Clocks', /clocks|lease/], ['Disks', /"(disk|wal|storage|lsm)"/],
-  ['No leader at all', /quorum|hints|deletes|abd/], ['Nodes come and go', /membership|scale|swim/],
-  ['Data moves', /shards/], ['Transactions', /transactions/], ['Planted bugs', /mutant/],
+  ['Leaderless replication', /quorum|hints|deletes|abd/], ['Membership changes', /membership|scale|swim/],
+  ['Sharding', /shards/], ['Transactions', /transactions/], ['Planted bugs', /mutant/],
 ];
 
 interface Example { name: string; title: string; tags: string }
@@ -28,7 +28,7 @@ export function Open({ open, close }: { open: (file: FileRun) => void; close: ()
   return (
     <dialog class="open" ref={(dialog) => { if (dialog && !dialog.open) dialog.showModal(); }} onClose={close}>
       <h2>Open a scenario</h2>
-      <label class="wide">From this machine <input type="file" accept=".toml" onChange={async (e) => {
+      <label class="wide">From your computer <input type="file" accept=".toml" onChange={async (e) => {
         const [file] = e.currentTarget.files ?? [];
         if (file) open({ name: file.name, settings: [], text: await file.text() });
       }} /></label>

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { type Design, scenarioText } from './design.ts';
 import type { Runs } from './runs.ts';
 import { harmOf } from './story.ts';
+import { count } from '@scene/words.ts';
 
 const kSeeds = Array.from({ length: 40 }, (_, i) => i + 1);
 
@@ -34,8 +35,8 @@ export function Seeds({ seeds, design, choose }: {
   return (
     <section class="luck">
       <h2>Was it luck?</h2>
-      <p>{!seeds.wanted ? 'The seed decides all that is left to chance, such as the time of each message.'
-        : `${seeds.bad} of ${seeds.all} seeds go wrong.${seeds.bad > 0 ? ' Choose one to see it.' : ''}`}</p>
+      <p>{!seeds.wanted ? 'The seed controls everything random, such as the delay of each message.'
+        : `${seeds.bad} of ${count(seeds.all, 'seed')} failed.${seeds.bad > 0 ? ' Select a seed to see its run.' : ''}`}</p>
       {!seeds.wanted ? <p class="buttons"><button type="button" onClick={seeds.start}>Run 40 other seeds</button></p> : (
         <p class="seeds">
           {kSeeds.map((seed) => {
@@ -43,7 +44,7 @@ export function Seeds({ seeds, design, choose }: {
             return (
               <button key={seed} type="button" class={`${harm ? 'harm' : ''}${harm === undefined ? ' open' : ''}`}
                 aria-pressed={seed === design.seed} title={harm || undefined}
-                aria-label={`Seed ${seed}: ${harm === undefined ? 'not run yet' : harm || 'nothing goes wrong'}`}
+                aria-label={`Seed ${seed}: ${harm === undefined ? 'not run yet' : harm || 'no problems'}`}
                 onClick={() => choose(seed)}>{seed}</button>
             );
           })}

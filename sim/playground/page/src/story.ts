@@ -44,7 +44,7 @@ function copySteps(copies: Copy[], write: Operation, design: Setting): Step[] {
   return groups.slice(0, 3).map((group, i) => ({
     at: group.at(-1)!.disk, sign: 'write',
     text: `${list(group.map((c) => c.node).sort())} ${group.length > 1 ? 'have' : 'has'} it${
-      i > 0 ? ', too' : design.store === 'memory' ? ' in memory' : ' on disk'}`,
+      i > 0 ? ' too' : design.store === 'memory' ? ' in memory' : ' on disk'}`,
   }));
 }
 
@@ -54,7 +54,7 @@ function faultSteps(faults: Fault[], write: Operation, scene: Scene): Step[] {
   return shownFaults(faults).filter((fault) => fault.at < last).flatMap((fault) => {
     const begins: Step = { at: fault.at, text: capital(titleOf(fault)), sign: 'fault' };
     const waits = write.end - write.at > 250 && fault.kind === 'link' && fault.at + fault.for < end + 100;
-    return waits ? [begins, { at: fault.at + fault.for, text: 'The link works again', sign: 'fault' as const }] : [begins];
+    return waits ? [begins, { at: fault.at + fault.for, text: 'The link is restored', sign: 'fault' as const }] : [begins];
   });
 }
 
@@ -68,7 +68,7 @@ function leaderSteps(scene: Scene, write: Operation, design: Setting): Step[] {
   const knows = scene.stateAt(leader.at).get(leader.node)!.log.includes(write.id);
   const misses = write.answered && write.end < leader.at && !knows;
   const tail = write.at >= leader.at ? '' : knows ? ' and has it' : misses ? ' without it' : '';
-  const does = design.nodes === 1 ? 'serves again' : 'leads';
+  const does = design.nodes === 1 ? 'recovers' : 'takes over';
   return [{ at: leader.at, text: `${leader.node} ${does}${tail}`, sign: misses ? 'bad' : '' }];
 }
 
@@ -80,25 +80,25 @@ export function lifeOf(scene: Scene, design: Setting, id: number): Step[] {
     { at: write.at, text: `Client ${write.client} writes ${write.key} = ${scene.sign}${id}`, sign: 'write' },
     ...copySteps(copies, write, design),
     write.answered ? { at: write.end, text: `Client ${write.client} gets OK`, sign: 'write' }
-      : { at: Math.min(write.end, scene.load), text: `Client ${write.client} gives up: no answer`, sign: 'bad' },
+      : { at: Math.min(write.end, scene.load), text: `Client ${write.client} gives up: no response`, sign: 'bad' },
     ...faultSteps(design.faults, write, scene),
     ...leaderSteps(scene, write, design),
   ];
   if (scene.wrong?.missed.id === id) {
     const { read } = scene.wrong;
-    steps.push({ at: read.end, text: `Client ${read.client} reads ${read.key}, gets ${read.seen ? `the old ${read.seen}` : 'nothing'}`, sign: 'bad' });
+    steps.push({ at: read.end, text: `Client ${read.client} reads ${read.key}, gets ${read.seen ? `stale value ${read.seen}` : 'nothing'}`, sign: 'bad' });
   }
   if (write.lost && scene.byKey) {
     for (const copy of copies.filter(({ to }) => to < Infinity)) {
       const other = scene.stateAt(copy.to).get(copy.node)!.held.get(Number(write.key.slice(1)));
       const forgot = !other || (other < id && copy.off.length > 0);
-      const does = forgot ? 'no longer has it' : `replaces it by ${other}, which has a later time`;
+      const does = forgot ? 'no longer has it' : `replaces it with ${other}, which has a later timestamp`;
       steps.push({ at: copy.to, text: `${copy.node} ${does}`, sign: 'bad' });
     }
   }
   const home = copies.find((copy) => copy.node === write.node);
   if (write.lost && home && home.to < Infinity && home.to > scene.goneAt) {
-    steps.push({ at: home.to, text: `${home.node} is back and deletes it`, sign: 'bad' });
+    steps.push({ at: home.to, text: `${home.node} rejoins and discards it`, sign: 'bad' });
   }
   return steps.sort((a, b) => a.at - b.at).slice(0, 8);
 }
@@ -108,17 +108,13 @@ export interface Answer { bad: string; rest: string; because: string }
 // Returns the violations of guarantees that the design promises.
 export const brokenIn = (scene: Scene) => scene.violations.filter((violation) => !violation.waived);
 
-// Makes a sentence of a summary like "executed 1/8 where n3 ... (n1 at 2 s)",
-// in which 1/8 is the term and the index of an entry.
-export function sentenceOf({ summary }: { summary: string }): string {
-  const [, what, node, at] = summary.match(/^(.*) \((n\d+) at (.*)\)$/) ?? [];
-  const text = !node ? capital(summary) : what.startsWith('groups') ? `${capital(what)} at ${at}` : `At ${at} ${node} ${what}`;
-  return `${text.replace(/"" \.\. "(\w+)"/, 'the keys before $1').replaceAll(/\b(\d+)\/(\d+)\b/g, 'entry $2 of term $1')}.`;
-}
+// Turns the summary of a violation into a sentence.
+export const sentenceOf = ({ summary }: { summary: string }) =>
+  `${capital(summary).replace(/"" \.\. "(\w+)"/, 'the keys before $1')}.`;
 
 // Describes the harm in a few words; '' if there is none.
-export const harmOf = (scene: Scene) => (scene.lost.size > 0 ? `${scene.losses.count} lost` : scene.wrong ? 'old answers'
-  : brokenIn(scene).length > 0 ? 'a broken rule' : '');
+export const harmOf = (scene: Scene) => (scene.lost.size > 0 ? `${scene.losses.count} lost` : scene.wrong ? 'stale reads'
+  : brokenIn(scene).length > 0 ? 'violation' : '');
 
 export function readTime(scene: Scene): number {
   const times = scene.operations.filter((op) => !op.writes && op.answered).map((op) => op.end - op.at).sort((a, b) => a - b);
@@ -126,8 +122,8 @@ export function readTime(scene: Scene): number {
 }
 
 const kBroken: Record<string, string> = {
-  'safety/log': 'Two nodes have executed different writes.', 'safety/state': 'The copies of the data differ.',
-  'safety/once': 'A write was executed twice.', 'safety/one-owner': 'Two groups own the same keys.',
+  'safety/log': 'Two nodes applied different writes.', 'safety/state': 'The replicas have diverged.',
+  'safety/once': 'A write was applied twice.', 'safety/one-owner': 'Two groups own the same keys.',
 };
 
 const kDiskLosses = ['wipe', 'backup', 'foreign', 'liar', 'forgets'];
@@ -145,72 +141,74 @@ function lossBecause(scene: Scene, design: Design): string {
   const [id] = scene.lost;
   const holders = [...new Set(copiesOf(scene, id).map((copy) => copy.node))];
   const next = scene.leaders.find((leader) => leader.at >= scene.goneAt && !holders.includes(leader.node));
+  const them = scene.losses.count === 1 ? 'it' : 'them';
   if (next && design.nodes > 1 && !all) {
-    return `${holders.length > 0 ? `Only ${list(holders)} had them` : 'No log had them'}, and ${next.node} took over without them.`;
+    return `${holders.length > 0 ? `Only ${list(holders)} had ${them}` : `No log had ${them}`}, and ${next.node} took over without ${them}.`;
   }
-  if ([disks, offs, clocks].filter((faults) => faults.length > 0).length !== 1) return 'No node has them at the end.';
-  if (disks.length > 0) return `A disk lost them after this fault: ${titleOf(disks[0])}.`;
-  if (clocks.length > 0) return 'An older write of the same key has a later time, because the clocks differ. All nodes keep that one.';
-  const when = offs.every((fault) => fault.kind === 'system') ? 'the system crashed' : 'the power failed';
-  return `They were only in memory when ${when}, and memory forgets.${
-    design.nodes > 1 ? ' More copies in memory do not help if all fail together.' : ''}`;
+  if ([disks, offs, clocks].filter((faults) => faults.length > 0).length !== 1) return `No node has ${them} at the end of the run.`;
+  if (disks.length > 0) return `A disk lost ${them} after this fault: ${titleOf(disks[0])}.`;
+  if (clocks.length > 0) return 'Clock skew gave an older write to the same key a later timestamp, so all nodes keep the older write.';
+  const when = offs.every((fault) => fault.kind === 'system') ? 'the OS crashed' : 'the power failed';
+  return `The data was only in memory when ${when}.${
+    design.nodes > 1 ? ' In-memory replicas do not help if they all fail at once.' : ''}`;
 }
 
-// Completes the sentence "But for 2 s no client could write".
+// Completes the sentence "But no client could write for 2 s".
 function gapBecause(scene: Scene, design: Design): string {
   const { gapFrom, gapTo } = scene.costs;
   const led = scene.leaders.findLast((leader) => leader.at <= gapFrom);
   const took = scene.leaders.find((leader, i) => i > 0 && leader.at > gapFrom && leader.at <= gapTo);
-  if (took && design.nodes === 1) return ': n1 had to start again.';
+  if (took && design.nodes === 1) return ': n1 had to restart.';
   if (took) return took.node === led?.node ? `: ${took.node} had to become leader again.` : ': a new leader had to take over.';
   const active = design.faults.filter((fault) => fault.at < gapTo && fault.at + fault.for > gapFrom - kNoticed);
   if (active.length === 0) return '.';
   const elsewhere = active.every((fault) => fault.kind === 'link' || ![led?.node, 'all'].includes(fault.node));
-  if (led && elsewhere && design.rule !== 'leader' && design.groups === 1) return `: ${led.node} waited for copies.`;
-  return `. What was broken: ${list(shownFaults(active).map(titleOf))}.`;
+  if (led && elsewhere && design.rule !== 'leader' && design.groups === 1) return `: ${led.node} was waiting for replicas.`;
+  const titles = shownFaults(active).map(titleOf);
+  return `. Active ${titles.length === 1 ? 'fault' : 'faults'}: ${list(titles)}.`;
 }
 
 export function answerOf(scene: Scene, design: Design): Answer {
   const { costs, losses } = scene;
   if (losses.count > 0) {
     return {
-      bad: count(losses.count, 'confirmed write'),
-      rest: ` of ${losses.of} ${losses.count === 1 ? 'is' : 'are'} lost.`,
+      bad: `${losses.count.toLocaleString('en')} of ${count(losses.of, 'acknowledged write')}`,
+      rest: ` ${losses.count === 1 ? 'is' : 'are'} lost.`,
       because: lossBecause(scene, design),
     };
   }
   const wrong = scene.wrong;
   if (wrong) {
     return {
-      bad: 'A client reads an old value.', rest: '',
-      because: `No write is lost, but client ${wrong.read.client} gets ${wrong.read.seen || 'nothing'} for ${wrong.read.key} when ${wrong.missed.id} was already confirmed.`,
+      bad: 'A client reads a stale value.', rest: '',
+      because: `No write is lost, but client ${wrong.read.client} gets ${wrong.read.seen || 'nothing'} for ${wrong.read.key} after write ${wrong.missed.id} was acknowledged.`,
     };
   }
   const [broken] = brokenIn(scene);
   if (broken) {
     const stuck = broken.id.startsWith('liveness/');
     return {
-      bad: kBroken[broken.id] ?? (stuck ? 'The cluster does not serve again.' : 'A node breaks a promise.'), rest: '',
-      because: `${stuck ? '' : 'No client has noticed it yet. '}${sentenceOf(broken)}`,
+      bad: kBroken[broken.id] ?? (stuck ? 'The cluster does not recover.' : 'A node violates a safety property.'), rest: '',
+      because: `${stuck ? '' : 'No client has noticed yet. '}${sentenceOf(broken)}`,
     };
   }
-  const rest = 'No confirmed write is lost.';
+  const rest = 'No acknowledged write is lost.';
   const [move] = scene.moves;
   if (move && move.began < scene.load) {
     return {
       bad: '', rest,
-      because: `Half of the keys went to group ${move.to}. For ${short(move.began - move.stopped)} no group served them.`,
+      because: `Half of the keys moved to group ${move.to}. For ${short(move.began - move.stopped)} no group served them.`,
     };
   }
   if (costs.gap < kNoticed) {
     const broken = design.faults.length > 0;
     const idle = scene.faults.length > 0 && scene.faults.every((fault) => !fault.effective);
     const links = design.faults.every((fault) => fault.kind === 'link');
-    const because = idle && links ? 'No message was sent on this link: copies come from the leader.'
-      : idle ? 'The fault met nothing that the nodes used. It may when a node starts again: break it twice.'
-      : broken ? `Writes never paused for more than ${short(costs.gap)}, and a typical one takes ${short(costs.write)}.`
-      : `Nothing is broken yet. A write takes ${short(costs.write)}.`;
+    const because = idle && links ? 'No messages were sent over this link: replicas get their writes from the leader.'
+      : idle ? 'The fault did not affect anything the nodes used. It may matter after a restart, so try adding a crash.'
+      : broken ? `Writes never paused for more than ${short(costs.gap)}, and a typical write takes ${short(costs.write)}.`
+      : `No faults yet. A write takes ${short(costs.write)}.`;
     return { bad: '', rest, because };
   }
-  return { bad: '', rest, because: `But for ${short(costs.gap)} no client could write${gapBecause(scene, design)}` };
+  return { bad: '', rest, because: `But no client could write for ${short(costs.gap)}${gapBecause(scene, design)}` };
 }

@@ -1,4 +1,4 @@
-// The time line: losses by moment, faults that can be moved, clients, nodes.
+// The timeline: losses by moment, faults that can be moved, clients, nodes.
 import { memo } from 'preact/compat';
 import { useRef } from 'preact/hooks';
 import type { Design } from './design.ts';
@@ -46,7 +46,7 @@ function Moments({ others: { runs, fault: chosen, designs }, width, move, x, y }
   const bar = Math.min(x(moments[1].at) - x(moments[0].at), 40) - 3;
   const phone = width < 700;
   const current = moments.reduce((a, b) => (Math.abs(b.at - chosen.at) < Math.abs(a.at - chosen.at) ? b : a));
-  const words = phone ? ['lost,', 'if here'] : ['lost, if it', 'happens at', 'this time'];
+  const words = phone ? ['writes', 'lost'] : ['writes lost', 'if the fault', 'starts here'];
   return (
     <g>
       {words.map((text, i) => <text key={text} x="0" y={y + 15 + 13 * i}>{text}</text>)}
@@ -58,7 +58,7 @@ function Moments({ others: { runs, fault: chosen, designs }, width, move, x, y }
         return (
           <g key={moment.at} class="moment" onClick={() => move(chosen, moment.at)}>
             <title>{`${titleOf(chosen)} at ${seconds(moment.at)}: ${
-              moment.lost === undefined ? 'not run yet' : `${count(lost, 'confirmed write')} lost`}`}</title>
+              moment.lost === undefined ? 'not run yet' : `${count(lost, 'acknowledged write')} lost`}`}</title>
             <rect class={`bar${lost > 0 ? ' loss' : ''}${moment === current ? ' cur' : ''}${moment.lost === undefined ? ' open' : ''}`}
               x={left} width={bar} y={y + height + 8 - h} height={h} />
             {label && <text class="n loss" x={x(moment.at)} y={y + height + 4 - h}>{lost}</text>}
@@ -118,8 +118,8 @@ function Call({ op, props, x, y }: { op: Operation; props: Props; x: (t: number)
   const width = Math.max(2, x(op.end) - left);
   const it = op.id === picked;
   const wrong = op === scene.wrong?.read;
-  const about = `${op.writes ? `write ${op.key} = ${op.id}` : `read ${op.key} → ${op.seen || 'nothing'}`}, ${
-    op.answered ? short(op.end - op.at) : 'no answer'}${op.lost ? ', confirmed and lost' : ''}`;
+  const about = `${op.writes ? `write ${op.key} = ${op.id}` : `read ${op.key} → ${op.seen || 'not found'}`}, ${
+    op.answered ? short(op.end - op.at) : 'no response'}${op.lost ? ', acknowledged but lost' : ''}`;
   return (
     <g class={`op${it ? ' it' : ''}${op.lost ? ' lost' : ''}${wrong ? ' wrong' : ''}`}
       onClick={() => op.writes && props.pick(op.id)}>
@@ -188,7 +188,7 @@ function NodeLane({ name, spans, copies, scene, x, y, phone }: {
       {spans.map((span) => {
         const width = x(span.to) - x(span.from);
         if (width < 0.5) return null;
-        const text = span.kind === 'leader' ? (scene.nodes.length === 1 ? 'serves' : phone ? 'leads' : `leader, term ${span.term}`) : span.kind === 'off' ? 'off' : '';
+        const text = span.kind === 'leader' ? (scene.nodes.length === 1 ? 'serving' : phone ? 'leader' : `leader, term ${span.term}`) : span.kind === 'off' ? 'off' : '';
         return (
           <g key={span.from}>
             <rect class={span.kind} fill={span.kind === 'off' ? 'url(#off)' : undefined} x={x(span.from)} width={width} y={y} height="15" />
@@ -246,7 +246,7 @@ export const Plot = memo((props: Props) => {
   const tick = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000].find((t) => t >= about) ?? 10_000;
   for (let t = Math.ceil(scene.from / tick) * tick; t <= scene.load; t += tick) ticks.push(t);
   return (
-    <svg class="lines" role="group" aria-label="Time line" viewBox={`0 0 ${width} ${y + 14}`} height={y + 14}>
+    <svg class="lines" role="group" aria-label="Timeline" viewBox={`0 0 ${width} ${y + 14}`} height={y + 14}>
       <defs>
         <pattern id="off" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
           <rect width="6" height="6" fill="var(--bg)" /><path d="M0 0H6M0 0V6" stroke="var(--fault)" stroke-width="1" opacity=".5" />

@@ -15,11 +15,11 @@ function answer(job: Job): Reply {
     const began = performance.now();
     const done = simulator!.run(job.words, job.scenario);
     if (done.code === 2 || done.output === '') {
-      return { id: job.id, problem: done.messages || `the simulator ended with code ${done.code}` };
+      return { id: job.id, problem: done.messages || `the simulator exited with code ${done.code}` };
     }
     return { id: job.id, output: done.output, took: performance.now() - began };
   } catch (problem) {
-    return { id: job.id, problem: `the simulator stopped: ${String(problem)}` };
+    return { id: job.id, problem: `the simulator crashed: ${String(problem)}` };
   }
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/counted.h"
 #include "sim/scenario/names.h"
 #include "sim/systems/kv/check/checks.h"
 #include "sim/systems/kv/design/design.h"
@@ -32,12 +33,11 @@ void CheckAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {
   std::vector<std::string> taken;
   for (const auto& [path, address] : first) {
     if (AddressOfNode(*address, s.cluster.nodes).empty()) {
-      diagnostics->Error(
-          path,
-          absl::StrCat("\"", *address, "\" is not an address for ",
-                       s.cluster.nodes, " nodes"),
-          "write HOST:PORT, such as \"127.0.0.1:6379\"; the port of "
-          "each further node is one higher");
+      diagnostics->Error(path,
+                         absl::StrCat("invalid address \"", *address, "\" for ",
+                                      Counted(s.cluster.nodes, "node")),
+                         "use HOST:PORT, such as \"127.0.0.1:6379\"; the nodes "
+                         "use consecutive ports");
       continue;
     }
     for (std::uint32_t node = 1; node <= s.cluster.nodes; ++node) {
@@ -63,24 +63,27 @@ void CheckPublic(const Scenario& s, DiagnosticsByPath* diagnostics) {
            IsPublic(PublicAddressOf(d, address, 1));
   };
   if (is_public(d.clients) && d.password.empty()) {
-    diagnostics->Error("deployment.clients",
-                       absl::StrCat("other machines can reach ", d.clients,
-                                    ", and there is no password"),
-                       "set deployment.password, or use 127.0.0.1");
+    diagnostics->Error(
+        "deployment.clients",
+        absl::StrCat(
+            d.clients,
+            " is reachable from other machines, but no password is set"),
+        "set deployment.password, or use 127.0.0.1");
   }
   if (d.hosts.empty() && !d.certificates.empty()) {
     diagnostics->Error(
         "deployment.certificates",
-        "without deployment.hosts, the nodes use no certificates and encrypt "
-        "nothing",
-        "name the machines in deployment.hosts, or remove `certificates`");
+        "without deployment.hosts, certificates are not used and traffic is "
+        "not encrypted",
+        "list the machines in deployment.hosts, or remove `certificates`");
   }
   if (d.hosts.empty() && is_public(d.peers)) {
     diagnostics->Error(
         "deployment.peers",
-        absl::StrCat("other machines can reach ", d.peers,
-                     ", and no certificates for them"),
-        "use 127.0.0.1, or name the machines in deployment.hosts");
+        absl::StrCat(d.peers,
+                     " is reachable from other machines, but the nodes have no "
+                     "certificates"),
+        "use 127.0.0.1, or list the machines in deployment.hosts");
   }
 }
 
@@ -92,16 +95,18 @@ void CheckSplit(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (keys.size() + 1 != Kv(s.cluster).groups) {
     diagnostics->Error(
         "deployment.split_at",
-        absl::StrCat("\"", Kv(s).deployment->split_at, "\" makes ",
-                     keys.size() + 1, " groups, and cluster.groups is ",
-                     Kv(s.cluster).groups),
-        "write the first key of each group but the first, such as \"m t\" for "
+        absl::StrCat("\"", Kv(s).deployment->split_at, "\" defines ",
+                     Counted(keys.size() + 1, "group"),
+                     ", but cluster.groups is ", Kv(s.cluster).groups),
+        "list the first key of each group except the first, such as \"m t\" "
+        "for "
         "three groups");
   } else if (Kv(s.cluster).groups > 1 &&
              Kv(s.cluster).copies < s.cluster.nodes) {
-    diagnostics->Error("cluster.copies",
-                       "every real node has a copy of every group",
-                       absl::StrCat("set copies = ", s.cluster.nodes));
+    diagnostics->Error(
+        "cluster.copies",
+        "a deployment requires a replica of every group on every node",
+        absl::StrCat("set copies = ", s.cluster.nodes));
   }
 }
 
@@ -112,8 +117,8 @@ void CheckIgnored(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Warning(path, absl::StrCat("real nodes ignore ", path), help);
   };
   constexpr char kFixed[] =
-      "each of their groups keeps one range of keys, and only `deploy replace` "
-      "replaces a node";
+      "each group has a fixed key range, and nodes are replaced only by "
+      "`deploy replace`";
   const ClusterSpec& cluster = s.cluster;
   warn(Kv(cluster).placement != shard::Placement::kRange, "cluster.placement",
        kFixed);
@@ -123,14 +128,14 @@ void CheckIgnored(const Scenario& s, DiagnosticsByPath* diagnostics) {
   warn(Kv(cluster).sessions != KvCluster().sessions, "cluster.sessions",
        "they always use the default");
   warn(Kv(s).replication.raft.lease != RaftOptions().lease,
-       "replication.raft.lease", "they have no lease reads");
+       "replication.raft.lease", "they do not support lease reads");
   // The default read level of a leaderless cluster is `quorum`.
   LevelsSpec usual;
   if (s.workload.levels.read.kind == ReadLevelSpec::Kind::kQuorum) {
     usual.read = s.workload.levels.read;
   }
   warn(s.workload.levels != usual, "workload.levels",
-       "each connection chooses its levels with the command LEVELS");
+       "each connection chooses its levels with the LEVELS command");
 }
 
 // Reports options that would harm real nodes, or that they do not support.
@@ -143,11 +148,11 @@ void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Warning(
         "replication.quorum.gc_grace",
         absl::StrCat("a real node that is down for more than ",
-                     DurationText(grace), " brings deleted keys back"),
-        "use \"0s\", to remember deleted keys for ever, or days");
+                     DurationText(grace), " can resurrect deleted keys"),
+        "use several days, or \"0s\" to keep tombstones forever");
   }
   if (Kv(s).wal.sync == SyncPolicy::kInterval) {
-    diagnostics->Error("wal.sync", "real nodes do not sync by the clock",
+    diagnostics->Error("wal.sync", "real nodes do not support interval syncs",
                        "use \"group\", \"every\" or \"none\"");
   }
 }
@@ -158,20 +163,20 @@ void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (!Kv(s).deployment) return;
   if (!absl::StartsWith(Kv(s).deployment->folder, "/")) {
     diagnostics->Error("deployment.folder",
-                       "the directory of the nodes must be an absolute path",
-                       "write, for example, \"/var/lib/wringer/orders\"");
+                       "the deployment directory must be an absolute path",
+                       "for example, \"/var/lib/wringer/orders\"");
   }
   if (!Kv(s).deployment->users.empty() && Kv(s).deployment->password.empty()) {
     diagnostics->Error("deployment.password",
-                       "`users` needs a password: without one, every client "
-                       "may do everything",
+                       "`users` requires a password: without one, every client "
+                       "has full access",
                        "set deployment.password");
   }
   if (!DesignOf(s).facts().real_processes) {
     diagnostics->Error(
         "replication.model",
         absl::StrCat("model \"", NameOf(Kv(s).replication.model),
-                     "\" runs in the simulator only"),
+                     "\" is supported only in the simulator"),
         "set model = \"raft\" or \"quorum\", or remove [deployment]");
     return;
   }
@@ -191,15 +196,15 @@ void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
          std::all_of(port + 1, host.end(), absl::ascii_isdigit));
     if (valid) continue;
     diagnostics->Error("deployment.hosts",
-                       absl::StrCat("\"", host, "\" is not a valid host name"),
-                       "write, for example, \"10.0.0.1 ann@10.0.0.2\"");
+                       absl::StrCat("invalid host name \"", host, "\""),
+                       "for example, \"10.0.0.1 ann@10.0.0.2\"");
   }
   const std::size_t hosts = HostsOf(*Kv(s).deployment).size();
   if (hosts > 0 && hosts < s.cluster.nodes) {
     diagnostics->Error("deployment.hosts",
-                       absl::StrCat("there are ", hosts, " hosts for ",
+                       absl::StrCat("only ", Counted(hosts, "host"), " for ",
                                     s.cluster.nodes, " nodes"),
-                       "name one for each node; a host may be named twice");
+                       "list one host per node; a host may be repeated");
   }
   CheckAddresses(s, diagnostics);
   CheckPublic(s, diagnostics);

@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
@@ -20,7 +21,7 @@ namespace {
 void CheckWal(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (Kv(s).wal.delay == 0 && Kv(s).wal.sync == SyncPolicy::kInterval) {
     diagnostics->Error("wal.delay", "a sync interval cannot be 0s",
-                       "give wal.delay, or sync = \"every\"");
+                       "set wal.delay, or sync = \"every\"");
   }
   if (Kv(s).wal.sync == SyncPolicy::kInterval &&
       !SyncsAtIntervals(Kv(s).storage, DesignOf(s).facts().has_log)) {
@@ -46,22 +47,23 @@ void CheckStorage(const Scenario& s, DiagnosticsByPath* diagnostics) {
   diagnostics->Warning(
       "storage.sqlite.synchronous",
       SyncsItsStore(Kv(s).storage)
-          ? "a power loss may undo the last commits of this database, and with "
-            "them acknowledged writes"
+          ? "a power loss may undo the last commits of this database, "
+            "including acknowledged writes"
           : "a power loss may corrupt a database that is never synced: the "
             "node "
             "then refuses to serve it",
-      "use \"full\" unless that is what you want to see");
+      "use \"full\" unless this is intended");
 }
 
 void CheckConfigGroup(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (s.cluster.config_service != ConfigServiceKind::kRaft) return;
   if (s.cluster.config_nodes % 2 == 0) {
-    diagnostics->Warning("cluster.config_nodes",
-                         absl::StrCat(s.cluster.config_nodes,
-                                      " members survive no more failures than ",
-                                      s.cluster.config_nodes - 1),
-                         "an odd number is usual");
+    diagnostics->Warning(
+        "cluster.config_nodes",
+        absl::StrCat(s.cluster.config_nodes,
+                     " members tolerate no more failures than ",
+                     s.cluster.config_nodes - 1),
+        "use an odd number");
   }
 }
 
@@ -133,41 +135,41 @@ void CheckGroups(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (Kv(cluster).groups == 1) {
     const auto needs_groups = [&](const char* path, const char* what) {
       diagnostics->Error(path,
-                         absl::StrCat("a cluster with one group has no ", what),
+                         absl::StrCat(what, " requires more than one group"),
                          "set cluster.groups to 2 or more");
     };
     if (Kv(cluster).balancer.on) {
-      needs_groups("cluster.balancer.on", "shards to balance");
+      needs_groups("cluster.balancer.on", "shard balancing");
     }
     if (Kv(cluster).balancer.replace_after > 0) {
       needs_groups("cluster.balancer.replace_after",
-                   "node that could replace another");
+                   "automatic node replacement");
     }
-    if (Kv(cluster).shards > 1) needs_groups("cluster.shards", "shards");
+    if (Kv(cluster).shards > 1) needs_groups("cluster.shards", "sharding");
     if (Kv(cluster).placement != shard::Placement::kRange) {
-      needs_groups("cluster.placement", "shards on which keys are placed");
+      needs_groups("cluster.placement", "hash placement");
     }
     return;
   }
   const std::string at = "cluster.groups";
   if (!DesignOf(s).facts().many_groups) {
-    diagnostics->Error(
-        at,
-        absl::StrCat("model \"", NameOf(Kv(s).replication.model),
-                     "\" keeps all data in one group"),
-        "set replication.model = \"raft\", or leave `groups` out");
+    diagnostics->Error(at,
+                       absl::StrCat("model \"", NameOf(Kv(s).replication.model),
+                                    "\" does not support multiple groups"),
+                       "set replication.model = \"raft\", or remove `groups`");
   }
   if (Kv(cluster).copies > cluster.nodes) {
-    diagnostics->Error("cluster.copies",
-                       absl::StrCat("a group cannot have ", Kv(cluster).copies,
-                                    " replicas on ", cluster.nodes, " nodes"),
-                       "lower copies, or raise cluster.nodes");
+    diagnostics->Error(
+        "cluster.copies",
+        absl::StrCat("a group cannot have ", Kv(cluster).copies,
+                     " replicas on ", Counted(cluster.nodes, "node")),
+        "lower copies, or raise cluster.nodes");
   } else if (Kv(cluster).groups * Kv(cluster).copies < cluster.nodes) {
     diagnostics->Error(
         at,
-        absl::StrCat(Kv(cluster).groups, " groups of ", Kv(cluster).copies,
-                     " replicas leave some of ", cluster.nodes,
-                     " nodes without any"),
+        absl::StrCat(Kv(cluster).groups, " groups of ",
+                     Counted(Kv(cluster).copies, "replica"),
+                     " leave some of the ", cluster.nodes, " nodes unused"),
         "raise groups or copies, or lower cluster.nodes");
   }
   const std::uint32_t shards =
@@ -181,11 +183,10 @@ void CheckGroups(const Scenario& s, DiagnosticsByPath* diagnostics) {
     return;
   }
   if (s.workload.keys.count < shards) {
-    diagnostics->Error(
-        "workload.keys.count",
-        absl::StrCat(s.workload.keys.count, " keys are too few for ", shards,
-                     " shards"),
-        "each shard begins with some of them: raise the count");
+    diagnostics->Error("workload.keys.count",
+                       absl::StrCat("too few keys (", s.workload.keys.count,
+                                    ") for ", shards, " shards"),
+                       "raise the count: each shard needs at least one key");
   }
 }
 

@@ -25,8 +25,9 @@ void CheckLostWrite(const Scenario& s, const FaultSpec& fault,
   }
   diagnostics->Warning(
       path + ".do",
-      "SQLite does not notice a page with old bytes, and serves them",
-      "name other files, or set storage.engine = \"btree\", which notices it");
+      "SQLite does not detect stale pages and serves their contents",
+      "target other files, or set storage.engine = \"btree\", which detects "
+      "them");
 }
 
 // A node that is granted an epoch must be in the in-sync set of this epoch.
@@ -41,9 +42,9 @@ void CheckGrantedSet(const FaultSpec& fault, const std::string& path,
     diagnostics->Error(
         path + ".in_sync",
         absl::StrCat(NodeName(target.node),
-                     " gets the epoch, but is not in the in-sync set"),
+                     " is granted the epoch, but is not in the in-sync set"),
         absl::StrCat("add \"", NodeName(target.node),
-                     "\" to in_sync, or leave in_sync out"));
+                     "\" to in_sync, or remove in_sync"));
   }
 }
 
@@ -63,7 +64,8 @@ void CheckShardFault(const Scenario& s, const FaultSpec& fault,
                        "set cluster.groups to 2 or more");
   } else if (fault.kind == FaultKind::kMoveShard &&
              fault.group < kFirstDataGroup.value()) {
-    diagnostics->Error(path + ".group", "only groups from 2 on own shards",
+    diagnostics->Error(path + ".group",
+                       "only data groups (2 and above) own shards",
                        absl::StrCat("use 2 to ", Kv(s.cluster).groups + 1));
   }
 }
@@ -75,17 +77,19 @@ void CheckGroup(const Scenario& s, const FaultSpec& fault,
   if (fault.kind == FaultKind::kMembership &&
       fault.membership == MembershipAction::kSetVoters && several &&
       fault.group == 0) {
-    diagnostics->Error(path + ".action", "each of the groups has other voters",
-                       "name one of them: group = 2");
+    diagnostics->Error(
+        path + ".action",
+        "set-voters requires a group if there are several groups",
+        "specify one, for example group = 2");
   }
   if (several && fault.group > Kv(s.cluster).groups + 1) {
-    diagnostics->Error(path + ".group",
-                       absl::StrCat("there is no group ", fault.group),
-                       absl::StrCat("use up to ", Kv(s.cluster).groups + 1));
+    diagnostics->Error(
+        path + ".group", absl::StrCat("unknown group ", fault.group),
+        absl::StrCat("the highest group is ", Kv(s.cluster).groups + 1));
   }
   if (!several && fault.kind == FaultKind::kMembership && fault.group != 0) {
-    diagnostics->Error(path + ".group", "the cluster has one group only",
-                       "leave `group` out, or set cluster.groups to 2 or more");
+    diagnostics->Error(path + ".group", "the cluster has only one group",
+                       "remove `group`, or set cluster.groups to 2 or more");
   }
 }
 
@@ -94,15 +98,16 @@ void RefuseFaultsOfPrograms(const FaultSpec& fault, const std::string& path,
   const FaultTrigger& trigger = fault.trigger;
   if (trigger.kind == FaultTrigger::Kind::kOwnMark) {
     const std::string similar = DidYouMean(trigger.text, MarkNames(), "");
-    diagnostics->Error(
-        path + ".when.mark",
-        absl::StrCat("unknown mark \"", trigger.text, "\""),
-        similar.empty() ? "name a mark of engine/base/marks.def" : similar);
+    diagnostics->Error(path + ".when.mark",
+                       absl::StrCat("unknown mark \"", trigger.text, "\""),
+                       similar.empty()
+                           ? "see engine/base/marks.def for the list of marks"
+                           : similar);
   } else if (trigger.kind == FaultTrigger::Kind::kCall) {
     if (!absl::c_linear_search(kWatchedCalls, trigger.text)) {
       diagnostics->Error(
           path + ".when.call",
-          absl::StrCat("the built-in database does not make the call \"",
+          absl::StrCat("the built-in database does not use the syscall \"",
                        trigger.text, "\""),
           "use one of " + absl::StrJoin(kWatchedCalls, ", "));
     }
@@ -110,20 +115,21 @@ void RefuseFaultsOfPrograms(const FaultSpec& fault, const std::string& path,
     diagnostics->Error(
         path + ".when",
         "the built-in database has no log lines or symbols to wait for",
-        "wait for a mark, a call or an event");
+        "use a mark, call or event trigger");
   }
   if (fault.kind == FaultKind::kStall) {
     if (!HoldsThread(trigger) ||
         fault.nodes != std::vector{Target::Of(Role::kSame)}) {
-      diagnostics->Error(path,
-                         "a stall holds the fiber that sets off its trigger",
-                         "write when = { call = \"fsync\" }, node = \"same\"");
+      diagnostics->Error(
+          path, "a stall can block only the fiber that fires its trigger",
+          "use when = { call = \"fsync\" }, node = \"same\"");
     }
   } else if (InfoOf(fault.kind).needs_guests) {
-    diagnostics->Error(path + ".do",
-                       absl::StrCat(InfoOf(fault.kind).name,
-                                    " is a fault of unmodified programs"),
-                       "use crash, pause or partition");
+    diagnostics->Error(
+        path + ".do",
+        absl::StrCat(InfoOf(fault.kind).name,
+                     " is supported only for unmodified programs"),
+        "use crash, pause or partition");
   }
 }
 

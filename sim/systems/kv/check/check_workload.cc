@@ -32,9 +32,10 @@ void CheckCopies(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (copies <= most) return;
   diagnostics->Error(
       "workload.levels.write",
-      absl::StrCat("k(", copies, ") asks for more copies than ",
-                   owned ? absl::StrCat("a key has owners: n = ", most)
-                         : "there are nodes"),
+      absl::StrCat(
+          "k(", copies, ") requires more copies than ",
+          owned ? absl::StrCat("there are owners per key (n = ", most, ")")
+                : "there are nodes"),
       absl::StrCat("use k(1) to k(", most, ")",
                    owned ? ", or raise replication.quorum.n" : ""));
 }
@@ -52,10 +53,11 @@ void CheckWriteLevel(const Scenario& s, DiagnosticsByPath* diagnostics) {
     for (const Write other : known) {
       absl::StrAppend(&names, names.empty() ? "" : ", ", NameOfLevel(other));
     }
-    diagnostics->Error(kPath,
-                       absl::StrCat("model \"", NameOf(Kv(s).replication.model),
-                                    "\" has no write level \"", name, "\""),
-                       absl::StrCat("here it has ", names));
+    diagnostics->Error(
+        kPath,
+        absl::StrCat("model \"", NameOf(Kv(s).replication.model),
+                     "\" does not support write level \"", name, "\""),
+        absl::StrCat("supported levels: ", names));
   } else if (AsksForSyncs(s.workload.levels.write) &&
              !SyncsBeforeAck(Kv(s).wal)) {
     diagnostics->Error(
@@ -63,7 +65,7 @@ void CheckWriteLevel(const Scenario& s, DiagnosticsByPath* diagnostics) {
         absl::StrCat("level \"", name,
                      "\" guarantees synced copies, but "
                      "wal.sync = \"",
-                     NameOf(Kv(s).wal.sync), "\" delivers \"os\" at most"),
+                     NameOf(Kv(s).wal.sync), "\" provides at most \"os\""),
         absl::StrCat("use wal.sync = \"every\" or \"group\", or write = \"",
                      has(Write::kOs) ? "os" : "default", "\""));
   } else if (level == Write::kCount) {
@@ -82,32 +84,32 @@ void CheckResp(const Scenario& s, DiagnosticsByPath* diagnostics) {
                           [kind](const auto& op) { return op.kind == kind; });
   };
   if (s.workload.mix.scan > 0 || s.workload.records || has(ScriptKind::kScan)) {
-    diagnostics->Error(
-        kPath, "Redis clients neither scan nor write records yet",
-        "leave out scan and records, or set through = \"library\"");
+    diagnostics->Error(kPath,
+                       "Redis workload clients do not support scans or records",
+                       "remove scan and records, or set through = \"library\"");
   }
   if (s.workload.mix.merge > 0 || has(ScriptKind::kMerge)) {
-    diagnostics->Error(kPath,
-                       "the Redis clients of a workload merge nothing yet",
-                       "leave out merge, or set through = \"library\"");
+    diagnostics->Error(kPath, "Redis workload clients do not support merge",
+                       "remove merge, or set through = \"library\"");
   }
   if (s.workload.mix.cas > 0 || has(ScriptKind::kCas)) {
-    diagnostics->Error(kPath, "Redis has no compare-and-set by version",
-                       "leave out cas, or set through = \"library\"");
+    diagnostics->Error(kPath,
+                       "Redis does not support compare-and-set by version",
+                       "remove cas, or set through = \"library\"");
   }
 }
 
 void CheckScript(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const WorkloadSpec& w = s.workload;
   if (w.index_at > 0 && !w.records) {
-    diagnostics->Error("workload.index_at", "an index has records only",
+    diagnostics->Error("workload.index_at", "an index requires records",
                        "set records = true");
   }
   if (w.ttl > 0 && w.mix.multi == 0 && w.script.empty() &&
       !DesignOf(s).PutsMayExpire(s)) {
     diagnostics->Error("workload.ttl",
-                       "only values of `multi` expire, and puts of the client "
-                       "library in a leaderless cluster with lww or abd",
+                       "ttl applies only to `multi`, and to library puts in a "
+                       "leaderless cluster with lww or abd",
                        "set mix.multi");
   }
   if (w.ttl > 300 * kSecond) {
@@ -117,46 +119,47 @@ void CheckScript(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
   if (w.ttl % kMillisecond != 0) {
     diagnostics->Error("workload.ttl", "a time to live has a precision of 1ms",
-                       "write a whole number of milliseconds");
+                       "use a whole number of milliseconds");
   }
   std::set<std::uint64_t> ids;
   for (std::size_t i = 0; i < w.script.size(); ++i) {
     const ScriptedOp& op = w.script[i];
     const std::string path = absl::StrCat("workload.script.", i);
     if (!ids.insert(op.id).second) {
-      diagnostics->Error(
-          path + ".id", absl::StrCat("two operations have the id ", op.id),
-          "give every operation its own: values are told apart by it");
+      diagnostics->Error(path + ".id",
+                         absl::StrCat("duplicate operation id ", op.id),
+                         "use a unique id for each operation: it identifies "
+                         "the value written");
     }
     if (op.client > w.clients) {
       diagnostics->Error(path + ".client",
-                         absl::StrCat("there is no client ", op.client),
-                         absl::StrCat("this workload has 1 to ", w.clients,
+                         absl::StrCat("unknown client ", op.client),
+                         absl::StrCat("clients are 1 to ", w.clients,
                                       "; raise workload.clients"));
     }
     if (op.key >= w.keys.count) {
-      diagnostics->Error(path + ".key",
-                         absl::StrCat("there is no key ", op.key),
+      diagnostics->Error(path + ".key", absl::StrCat("unknown key ", op.key),
                          absl::StrCat("keys are 0 to ", w.keys.count - 1,
                                       "; raise workload.keys.count"));
     }
     if (op.kind == ScriptKind::kCas && !DesignOf(s).facts().compare_and_set) {
-      diagnostics->Error(path + ".do",
-                         absl::StrCat("the ", NameOf(Kv(s).replication.model),
-                                      " model has no compare-and-set"),
-                         "use put, or choose raft or primary_backup");
+      diagnostics->Error(
+          path + ".do",
+          absl::StrCat("the ", NameOf(Kv(s).replication.model),
+                       " model does not support compare-and-set"),
+          "use put, or choose raft or primary_backup");
     }
     if (op.kind == ScriptKind::kScan && !DesignOf(s).facts().has_log) {
       diagnostics->Error(path + ".do",
                          absl::StrCat("the ", NameOf(Kv(s).replication.model),
-                                      " model has no scans"),
+                                      " model does not support scans"),
                          "use get, or choose raft or primary_backup");
     }
   }
   if (!w.script.empty() && w.operations) {
     diagnostics->Error("workload.operations",
-                       "the script already says how many operations there are",
-                       "drop `operations` or the script");
+                       "`operations` cannot be combined with a script",
+                       "remove `operations` or the script");
   }
 }
 
@@ -196,7 +199,7 @@ void CheckMerges(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (merges && !regions) {
     diagnostics->Error(
         "workload.mix.merge",
-        "only regions that accept writes alone have anything to merge",
+        "merge requires regions that accept writes independently",
         "set merge = 0, or model = \"quorum\" and replication.quorum.scope = "
         "\"region\"");
   }
@@ -216,10 +219,11 @@ void CheckDefaultWeights(const MixSpec& mix, DiagnosticsByPath* diagnostics) {
   if (written != 100 || defaults.empty()) return;
   diagnostics->Warning(
       "workload.mix",
-      absl::StrCat("these weights add up to 100, but the default weight 50 of ",
-                   absl::StrJoin(defaults, " and "), " counts too"),
+      absl::StrCat(
+          "these weights add up to 100, but the default weight of 50 for ",
+          absl::StrJoin(defaults, " and "), " also applies"),
       absl::StrCat("add ", absl::StrJoin(defaults, " = 0, "),
-                   " = 0, or the weight that you want"));
+                   " = 0, or another weight"));
 }
 
 void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
@@ -227,29 +231,27 @@ void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const MixSpec& mix = w.mix;
   CheckDefaultWeights(mix, diagnostics);
   if (mix.total() == 0) {
-    diagnostics->Error("workload.mix", "this mix generates no operation",
-                       "give at least one weight above 0");
+    diagnostics->Error("workload.mix", "this mix generates no operations",
+                       "set at least one weight above 0");
   }
   if (!DesignOf(s).facts().compare_and_set && mix.cas > 0) {
-    diagnostics->Error(
-        "workload.mix.cas",
-        absl::StrCat(
-            "the ", NameOf(Kv(s).replication.model),
-            " model has no compare-and-set: that takes consensus per key"),
-        "set cas = 0, or choose raft or primary_backup");
+    diagnostics->Error("workload.mix.cas",
+                       absl::StrCat("the ", NameOf(Kv(s).replication.model),
+                                    " model does not support compare-and-set, "
+                                    "which requires consensus per key"),
+                       "set cas = 0, or choose raft or primary_backup");
   }
   if (!DesignOf(s).facts().has_log && mix.scan > 0) {
-    diagnostics->Error(
-        "workload.mix.scan",
-        absl::StrCat(
-            "the ", NameOf(Kv(s).replication.model),
-            " model has no scans: its replicas have no common point in time"),
-        "set scan = 0, or choose raft or primary_backup");
+    diagnostics->Error("workload.mix.scan",
+                       absl::StrCat("the ", NameOf(Kv(s).replication.model),
+                                    " model does not support scans, which "
+                                    "require a consistent snapshot"),
+                       "set scan = 0, or choose raft or primary_backup");
   }
   if (!DesignOf(s).facts().has_log && w.records) {
     diagnostics->Error("workload.records",
                        absl::StrCat("the ", NameOf(Kv(s).replication.model),
-                                    " model keeps strings only"),
+                                    " model supports only string values"),
                        "set records = false, or choose raft or primary_backup");
   }
 }
@@ -264,9 +266,9 @@ void CheckTransactions(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (!DesignOf(s).facts().has_log) {
     diagnostics->Error(
         "workload.mix",
-        absl::StrCat(
-            "the ", NameOf(Kv(s).replication.model),
-            " model has no transactions: its replicas have no common order"),
+        absl::StrCat("the ", NameOf(Kv(s).replication.model),
+                     " model does not support transactions, which require a "
+                     "total order"),
         "set transfer, multi, pair and lock to 0, or choose raft or "
         "primary_backup");
   }
@@ -281,8 +283,7 @@ void CheckTransactions(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
   if (w.through == ClientPath::kResp) {
     diagnostics->Error(
-        "workload.mix",
-        "the Redis clients of a workload call no transactions yet",
+        "workload.mix", "Redis workload clients do not support transactions",
         "set transfer, multi, pair and lock to 0, or through = \"library\"");
   }
 }
@@ -305,14 +306,13 @@ void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
       w.pace.think.high == 0) {
     diagnostics->Error(
         w.changes.empty() ? "workload.day" : "workload.changes",
-        "clients without a pause call the next operation at once, so the load "
-        "cannot change",
+        "the load cannot vary with closed-loop clients that have no think time",
         "set workload.pace = \"open 500/s\", or a think time: \"closed 5ms\"");
   }
   // The load generator makes one step for each hour of the simulated day. A
   // step must last at least a millisecond.
   if (w.day.length > 0 && w.day.length < 24 * kMillisecond) {
-    diagnostics->Error("workload.day.length", "this day is too short",
+    diagnostics->Error("workload.day.length", "the day length is too short",
                        "set \"24ms\" or more, or \"0s\" for no daily curve");
   }
   CheckTimes(s, diagnostics);

@@ -280,8 +280,9 @@ CommandResult Cluster::Appoint(NodeId node,
   }
   const WorldScope scope(world_, leader->id());
   if (!leader->process().Appoint(node, in_sync)) {
-    return Refused(absl::StrCat(NodeName(leader->id()), " does not lead, or ",
-                                NodeName(node), " is not in sync"));
+    return Refused(absl::StrCat(NodeName(leader->id()),
+                                " is not the leader, or ", NodeName(node),
+                                " is not in sync"));
   }
   return Done(absl::StrCat(NodeName(leader->id()), " asked to appoint ",
                            NodeName(node)));
@@ -290,15 +291,15 @@ CommandResult Cluster::Appoint(NodeId node,
 CommandResult Cluster::Promote(NodeId node) {
   SimNode* replica = FindNode(node);
   if (replica == nullptr || !replica->serving() || Paused(node)) {
-    return Refused(absl::StrCat(NodeName(node), " does not serve"));
+    return Refused(absl::StrCat(NodeName(node), " is not serving"));
   }
   const WorldScope scope(world_, node);
   const Slice refused = replica->process().Promote();
   if (!refused.empty()) {
     return Refused(absl::StrCat(NodeName(node), " ", refused));
   }
-  return Done(absl::StrCat(NodeName(node),
-                           " told to lead, other leaders are not fenced"));
+  return Done(
+      absl::StrCat(NodeName(node), " promoted without fencing other leaders"));
 }
 
 std::vector<NodeId> Cluster::Leaders() const {
@@ -341,7 +342,7 @@ CommandResult Cluster::ChangeMembership(MembershipAction action,
                     group.group.value(), ": ", one.text);
   }
   if (all.text.empty()) {
-    all.text = absl::StrCat(NodeName(nodes.front()), " keeps no replica");
+    all.text = absl::StrCat(NodeName(nodes.front()), " hosts no replica");
   }
   return all;
 }
@@ -354,7 +355,7 @@ CommandResult Cluster::ChangeGroup(MembershipAction action,
   SimNode* leader = FindNode(leading);
   if (!leader->Serves(group) || Paused(leading)) {
     return Refused(
-        absl::StrCat(NodeName(leading), " leads and does not serve"));
+        absl::StrCat(NodeName(leading), " is the leader but is not serving"));
   }
   const WorldScope scope(world_, leading);
   replica::Replica& replica = *leader->Find(group);
@@ -362,7 +363,8 @@ CommandResult Cluster::ChangeGroup(MembershipAction action,
   std::string done;
   if (action == MembershipAction::kTransferLeader) {
     refused = replica.TransferLeadership(nodes.front());
-    done = absl::StrCat("asked to hand over to ", NodeName(nodes.front()));
+    done = absl::StrCat("asked to transfer leadership to ",
+                        NodeName(nodes.front()));
   } else {
     const Group members = Changed(*replica.status(), action, nodes);
     const bool adds = action == MembershipAction::kAdd ||
@@ -394,7 +396,7 @@ CommandResult Cluster::ChangeGroup(MembershipAction action,
         return now != nullptr && now->status() != nullptr &&
                follows(VotersOf(*now->status()));
       };
-      return {true, absl::StrCat("the directory asks for ", members.Text()),
+      return {true, absl::StrCat("the directory requests ", members.Text()),
               happened};
     }
     for (const NodeId id : nodes) {
@@ -408,7 +410,7 @@ CommandResult Cluster::ChangeGroup(MembershipAction action,
     }
     refused = replica.ChangeMembers(
         {.ticket = {}, .voters = members.voters, .learners = members.learners});
-    done = absl::StrCat("began the change to ", members.Text());
+    done = absl::StrCat("started a membership change to ", members.Text());
   }
   if (refused.empty()) return Done(absl::StrCat(NodeName(leading), " ", done));
   return Refused(absl::StrCat(NodeName(leading), " ", refused));

@@ -1,6 +1,7 @@
 #include "sim/systems/kv/cluster/replica_text.h"
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 
 namespace wringer::sim {
 
@@ -21,7 +22,7 @@ std::string ReplicaText(const std::optional<replica::ReplicaView>& view) {
                     view->applied.index.value());
   }
   if (view->open_requests > 0) {
-    absl::StrAppend(&line, "   ", view->open_requests, " open requests");
+    absl::StrAppend(&line, "   ", Counted(view->open_requests, "open request"));
   }
   return line;
 }

@@ -33,19 +33,19 @@ bool ClocksWithin(const Scenario& s, std::int64_t bound, FaultKind kind) {
 
 InputError NoSuchReads(const Scenario& s, Slice reason, Slice help) {
   return {absl::StrCat("model \"", NameOf(Kv(s).replication.model),
-                       "\" has no such reads: ", reason),
+                       "\" does not support this read level: ", reason),
           std::string(help)};
 }
 
 InputError CheckReadsOfALog(const Scenario& s) {
   if (s.workload.levels.read.kind != ReadLevelSpec::Kind::kQuorum) return {};
-  return NoSuchReads(s, "\"quorum\" merges the answers of r owners",
+  return NoSuchReads(s, "\"quorum\" requires a leaderless model",
                      "use \"strong\"");
 }
 
 InputError NeedsAllItsNodes(const Scenario& s) {
   return {absl::StrCat("model \"", NameOf(Kv(s).replication.model),
-                       "\" needs every node that it has"),
+                       "\" requires all of its nodes"),
           "use core = \"all\""};
 }
 
@@ -79,9 +79,8 @@ InputError WhyWritesNeedAll(const Scenario& s) {
   if (!WritesWaitForAll(s) && !counts_all) return {};
   const std::string name =
       counts_all ? absl::StrCat("k(", level.copies, ")") : "all";
-  return {
-      absl::StrCat("writes of the level \"", name, "\" wait for every replica"),
-      "workload.levels.write = \"default\" does not"};
+  return {absl::StrCat("writes at level \"", name, "\" wait for every replica"),
+          "use workload.levels.write = \"default\" instead"};
 }
 
 void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
@@ -90,8 +89,9 @@ void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (!diagnostics->IsWritten(kPath)) return;
   diagnostics->Warning(
       kPath,
-      absl::StrCat("model \"", NameOf(Kv(s).replication.model),
-                   "\" does not use the detector: it has timeouts of its own"),
+      absl::StrCat(
+          "model \"", NameOf(Kv(s).replication.model),
+          "\" does not use the failure detector: it has its own timeouts"),
       "detectors are for primary_backup and quorum");
 }
 
@@ -125,7 +125,7 @@ std::optional<Waived> WhoRefuses(const ClusterState& state) {
   if (refused.empty()) return std::nullopt;
   return Waive(Waiver::kDamagedDisk, NodeNames(refused),
                refused.size() == 1 ? " refuses" : " refuse",
-               " what is left on disk after a fault");
+               " to use the data left on disk after a fault");
 }
 
 }  // namespace wringer::sim

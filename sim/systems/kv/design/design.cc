@@ -45,8 +45,8 @@ void Design::CheckCommand(const Scenario& s, const FaultSpec& command,
   diagnostics->Error(
       path + ".do",
       absl::StrCat("model \"", NameOf(Kv(s).replication.model), "\" ",
-                   config ? "does not use the epochs of a config service"
-                          : "has no membership changes"),
+                   config ? "does not use config service epochs"
+                          : "does not support membership changes"),
       config ? "config faults are for primary_backup"
              : "membership faults are for raft; primary_backup takes config "
                "faults");

@@ -9,6 +9,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 #include "engine/settings/document.h"
 #include "sim/harness/nemesis/chooser.h"
 #include "sim/scenario/check/target.h"
@@ -100,15 +101,14 @@ void CheckGrants(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (shrinks && !TakesEpochs(pb)) {
     diagnostics->Error(
         absl::StrCat(kAt, "degrade"),
-        absl::StrCat("the config service keeps the in-sync set, but "
+        absl::StrCat("degrade = \"shrink\" requires the config service, but "
                      "failover = \"",
                      NameOf(pb.failover), "\" does not use it"),
         "set failover = \"fenced\" or \"scripted\", or degrade = "
         "\"block\" or \"async\"");
   } else if (shrinks && no_service) {
     diagnostics->Error(absl::StrCat(kAt, "degrade"),
-                       "the config service keeps the in-sync set, but there is "
-                       "none",
+                       "degrade = \"shrink\" requires a config service",
                        "set cluster.config_service = \"scripted\" or \"raft\"");
   }
 }
@@ -118,17 +118,17 @@ void CheckCopies(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (pb.ack == AckRule::kSemiSync && pb.k >= s.cluster.nodes) {
     diagnostics->Error(
         absl::StrCat(kAt, "k"),
-        absl::StrCat("semi-sync waits for ", pb.k, " backups, but ",
-                     s.cluster.nodes, " nodes have ", s.cluster.nodes - 1),
-        absl::StrCat("k is at most nodes - 1 = ", s.cluster.nodes - 1,
-                     "; or raise cluster.nodes"));
+        absl::StrCat("semi-sync waits for ", Counted(pb.k, "backup"),
+                     ", but the cluster has ", s.cluster.nodes - 1),
+        absl::StrCat("k must be at most nodes - 1 = ", s.cluster.nodes - 1,
+                     "; lower k, or raise cluster.nodes"));
   }
   if (pb.ack != AckRule::kAsync && pb.acked_by != AckedBy::kRemoteWrite &&
       !SyncsBeforeAck(Kv(s).wal)) {
     diagnostics->Error(
         "wal.sync",
         absl::StrCat("acked_by = \"", NameOf(pb.acked_by),
-                     "\" guarantees synced copies, but the WAL's sync is \"",
+                     "\" guarantees synced copies, but wal.sync is \"",
                      NameOf(Kv(s).wal.sync), "\""),
         "use wal.sync = \"every\" or \"group\", or acked_by = "
         "\"remote-write\"");
@@ -167,7 +167,7 @@ void CheckTimeouts(const Scenario& s, bool has_leases,
       !diagnostics->IsWritten("capsule")) {
     diagnostics->Warning(
         own_key,
-        absl::StrCat("a silent primary is replaced after ",
+        absl::StrCat("an unresponsive primary is replaced after ",
                      DurationText(timeout),
                      ", because the detector \"timeout\" uses ", key),
         "give both keys the same value, or set replication.detector.kind = "
@@ -180,22 +180,20 @@ void CheckTimeouts(const Scenario& s, bool has_leases,
         key,
         absl::StrCat(named, " is not longer than the heartbeat ",
                      DurationText(pb.heartbeat)),
-        "a healthy primary would be replaced; several heartbeats "
-        "are usual");
+        "a healthy primary would be replaced; use several heartbeat intervals");
   }
   // Do not warn about a long lease if reads use leases: they may need it.
   if (pb.lease >= timeout && !WantsLeases(s)) {
     diagnostics->Warning(absl::StrCat(kAt, "lease"),
                          absl::StrCat("the lease ", DurationText(pb.lease),
-                                      " outlives the ", named),
-                         "a failover then waits for the lease to run out");
+                                      " is not shorter than the ", named),
+                         "a failover has to wait for the lease to expire");
   }
   if (has_leases && pb.lease <= 2 * pb.heartbeat) {
-    diagnostics->Warning(
-        absl::StrCat(kAt, "lease"),
-        "a lease shorter than two heartbeats is mostly over before it is "
-        "renewed: reads then wait for a round of messages",
-        "make the lease several heartbeats long");
+    diagnostics->Warning(absl::StrCat(kAt, "lease"),
+                         "a lease of at most two heartbeats usually expires "
+                         "before it is renewed, so reads need a round trip",
+                         "make the lease several heartbeats long");
   }
 }
 
@@ -205,33 +203,29 @@ void CheckDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (IsFenced(s) && kind != DetectorKind::kSwim) return;
   diagnostics->Error(
       "replication.detector.kind",
-      IsFenced(s)
-          ? "the config service watches every replica itself and does not take "
-            "part in the gossip of \"swim\""
-          : "with this failover rule the replicas never act on what the "
-            "detector suspects",
-      "use \"phi\" or \"timeout\" with failover = \"fenced\"; \"swim\" goes "
-      "with \"unfenced\"");
+      IsFenced(s) ? "fenced failover does not support \"swim\": the config "
+                    "service monitors the replicas directly"
+                  : "this failover rule does not use the failure detector",
+      "use \"phi\" or \"timeout\" with failover = \"fenced\", or \"swim\" with "
+      "\"unfenced\"");
 }
 
 // A lease is a promise of the config service to appoint no other primary.
 InputError CheckLeaseReads(const Scenario& s) {
   if (IsUnfenced(s)) {
     return {
-        "with an unfenced failover the config service is not asked, so it "
-        "grants no leases",
+        "unfenced failover does not use the config service, so no leases are "
+        "granted",
         "set replication.primary_backup.failover = \"fenced\", or "
         "read = \"strong\""};
   }
   if (OptionsOf(s).failover == FailoverRule::kNone) {
-    return {
-        "leases are granted with epochs, and with failover = \"none\" there "
-        "are none",
-        "set replication.primary_backup.failover = \"fenced\" or "
-        "\"scripted\", or workload.levels.read = \"strong\""};
+    return {"leases require epochs, which failover = \"none\" does not use",
+            "set replication.primary_backup.failover = \"fenced\" or "
+            "\"scripted\", or workload.levels.read = \"strong\""};
   }
   if (s.cluster.config_service == ConfigServiceKind::kNone) {
-    return {"there is no config service to grant a lease",
+    return {"leases require a config service",
             "set cluster.config_service = \"scripted\" or \"raft\""};
   }
   return {};
@@ -342,8 +336,8 @@ std::optional<Waived> WhyNobodyInSync(const Scenario& s,
   }
   if (counts && best < view.floor) {
     return Waive(Waiver::kNoCopy, NodeNames(lost), state.HowLost(),
-                 ", and no other in-sync replica has all that the last "
-                 "primary began with");
+                 ", and no other in-sync replica has all entries that the last "
+                 "primary started with");
   }
   return std::nullopt;
 }
@@ -356,8 +350,9 @@ std::optional<Waived> WhyWritesWait(const PrimaryBackupOptions& pb,
   const std::size_t left = Remaining(state.Replicas(), state).size();
   if (pb.ack == AckRule::kSemiSync && left <= pb.k &&
       left < state.Replicas().size()) {
-    return Waive(Waiver::kNeedsNodes, "writes wait for ", pb.k,
-                 " backups, and only ", left, " nodes are left");
+    return Waive(Waiver::kNeedsNodes, "writes wait for ",
+                 Counted(pb.k, "backup"), ", with only ", Counted(left, "node"),
+                 " left");
   }
   std::vector<NodeId> lost = view->in_sync;
   std::erase_if(lost, [&](NodeId node) { return !state.IsLost(node); });
@@ -365,8 +360,9 @@ std::optional<Waived> WhyWritesWait(const PrimaryBackupOptions& pb,
   const bool enough = pb.ack == AckRule::kAsync ||
                       (pb.ack == AckRule::kSemiSync && copies > pb.k);
   if (lost.empty() || enough) return std::nullopt;
-  return Waive(Waiver::kNeedsNodes, NodeNames(lost), state.HowLost(),
-               ", and writes wait for all in sync: degrade = \"block\"");
+  return Waive(
+      Waiver::kNeedsNodes, NodeNames(lost), state.HowLost(),
+      ", and writes wait for all in-sync replicas (degrade = \"block\")");
 }
 
 // A replica that knows that it has lost data never makes itself primary.
@@ -376,7 +372,7 @@ std::optional<Waived> WhyNoneTakesOver(const ClusterState& state) {
     if (status == nullptr || !status->forgot) return std::nullopt;
   }
   return Waive(Waiver::kNoCopy, NodeNames(state.Replicas()), state.HowLost(),
-               ", so no replica makes itself primary");
+               ", so no replica can become primary");
 }
 
 // Explains why there is no primary and none will come, or returns nullopt. With
@@ -391,7 +387,7 @@ std::optional<Waived> WhyNobodyLeads(const PrimaryBackupOptions& pb,
       return std::nullopt;
     }
   }
-  return Waive(Waiver::kNeedsOperator, "no node leads, and failover = \"",
+  return Waive(Waiver::kNeedsOperator, "there is no primary, and failover = \"",
                NameOf(pb.failover),
                "\" waits for an operator to appoint a primary");
 }
@@ -436,7 +432,7 @@ class PrimaryBackup final : public Design {
   InputError NeedsEveryNode(const Scenario& s) const override {
     if (IsFenced(s)) return {};
     return {
-        "without a fenced failover a primary that failed permanently is never "
+        "without fenced failover, a permanently failed primary is never "
         "replaced",
         "set replication.primary_backup.failover = \"fenced\", or core = "
         "\"all\""};
@@ -579,8 +575,8 @@ class PrimaryBackup final : public Design {
     std::erase_if(lost, [&](NodeId node) { return !state.IsLost(node); });
     if (lost.empty()) return std::nullopt;
     return Waive(Waiver::kNeedsNodes, NodeNames(lost), state.HowLost(),
-                 ", and strong reads ask every backup that is in sync; "
-                 "degrade = \"shrink\" goes on without them");
+                 ", and strong reads wait for every in-sync backup; degrade = "
+                 "\"shrink\" would continue without them");
   }
 
   // ---- the swarm ----
@@ -625,8 +621,8 @@ InputError PrimaryBackup::WhyOneStops(const Scenario& s, bool reads) const {
   if (s.cluster.nodes == 1 || shrinks) return {};
   if (reads) {
     if (s.workload.levels.read.kind != ReadLevelSpec::Kind::kStrong) return {};
-    return {"strong reads ask every backup that is in sync",
-            "workload.levels.read = \"leader\" asks the primary alone"};
+    return {"strong reads wait for every in-sync backup",
+            "workload.levels.read = \"leader\" needs only the primary"};
   }
   if (pb.ack == AckRule::kSync && LowersCopies(s)) return {};
   const bool needs_all =
@@ -635,9 +631,9 @@ InputError PrimaryBackup::WhyOneStops(const Scenario& s, bool reads) const {
   if (!needs_all || pb.degrade != DegradeRule::kBlock) {
     return WhyWritesNeedAll(s);
   }
-  return {
-      "writes wait for every backup that is in sync",
-      "replication.primary_backup.degrade = \"shrink\" goes on without one"};
+  return {"writes wait for every in-sync backup",
+          "replication.primary_backup.degrade = \"shrink\" tolerates a failed "
+          "backup"};
 }
 
 std::string PrimaryBackup::Summary(const Scenario& s) const {

@@ -165,14 +165,13 @@ void CheckRegions(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const std::string at = "replication.quorum.";
   if (q.versions == VersionScheme::kAbd) {
     diagnostics->Error(at + "versions",
-                       "\"abd\" needs quorums of all owners, and scope = "
-                       "\"region\" counts those of one region",
+                       "versions = \"abd\" does not support scope = \"region\"",
                        "use versions = \"lww\", \"keep\" or \"merge\"");
   }
   if (q.n != s.cluster.nodes) {
-    diagnostics->Error(at + "n",
-                       "with scope = \"region\" every node keeps every key",
-                       absl::StrCat("set n = ", s.cluster.nodes));
+    diagnostics->Error(
+        at + "n", "scope = \"region\" requires every node to store every key",
+        absl::StrCat("set n = ", s.cluster.nodes));
   }
   const std::size_t most = SmallestRegion(s);
   if (std::max(q.w, q.r) > most) {
@@ -190,16 +189,18 @@ void CheckRegions(const Scenario& s, DiagnosticsByPath* diagnostics) {
 // Returns the mistake if one of the two is missing.
 InputError CheckStrongReads(const QuorumOptions& q) {
   if (q.versions != VersionScheme::kAbd) {
-    return {absl::StrCat(
-                "the quorum model has no strong reads with versions = \"",
-                NameOf(q.versions), "\": a fast clock can hide a later write"),
-            "set replication.quorum.versions = \"abd\", or "
-            "workload.levels.read = \"quorum\""};
+    return {
+        absl::StrCat(
+            "the quorum model does not support strong reads with versions = \"",
+            NameOf(q.versions), "\": a fast clock can hide a later write"),
+        "set replication.quorum.versions = \"abd\", or "
+        "workload.levels.read = \"quorum\""};
   }
   if (q.w + q.r > q.n) return {};
   return {absl::StrCat(
-              "the quorum model has no strong reads with w + r = ", q.w + q.r,
-              " of n = ", q.n, ": they may miss every copy of the last write"),
+              "the quorum model does not support strong reads with w + r = ",
+              q.w + q.r, " and n = ", q.n,
+              ": they may miss every copy of the last write"),
           absl::StrCat("use w + r > ", q.n,
                        ", or workload.levels.read = \"quorum\"")};
 }
@@ -227,7 +228,7 @@ class Quorum final : public Design {
     if (Kv(s).replication.quorum.scope == QuorumScope::kRegion) {
       return "Multi-leader replication";
     }
-    return Kv(s).replication.quorum.sloppy ? "A sloppy quorum"
+    return Kv(s).replication.quorum.sloppy ? "Sloppy quorum replication"
                                            : "Quorum replication";
   }
 
@@ -261,16 +262,16 @@ class Quorum final : public Design {
     const QuorumOptions& q = Kv(s).replication.quorum;
     if (!reads && CopiesOfAWrite(s) < q.n && q.r >= q.n &&
         GuaranteesOfCopies(s).WritesReadFirst()) {
-      return {
-          absl::StrCat("writes first read from all ", q.n, " owners of a key"),
-          "a smaller replication.quorum.r goes on without one"};
+      return {absl::StrCat("writes first read from all ", q.n,
+                           " replicas of a key"),
+              "a smaller replication.quorum.r tolerates a failed replica"};
     }
     if ((reads ? q.r : CopiesOfAWrite(s)) < q.n) return {};
     if (!reads && q.w < q.n) return WhyWritesNeedAll(s);
-    return {absl::StrCat(reads ? "reads ask" : "writes wait for", " all ", q.n,
-                         " owners of a key"),
+    return {absl::StrCat(reads ? "reads wait for" : "writes wait for", " all ",
+                         q.n, " replicas of a key"),
             absl::StrCat("a smaller replication.quorum.", reads ? "r" : "w",
-                         " goes on without one")};
+                         " tolerates a failed replica")};
   }
 
   std::uint32_t CopiesOfAKey(const Scenario& s) const override {
@@ -301,7 +302,7 @@ class Quorum final : public Design {
         !SyncsBeforeAck(Kv(s).wal)) {
       return {
           "level \"any\" guarantees a synced copy or hint, but this wal.sync "
-          "answers before it syncs",
+          "acknowledges before syncing",
           "use wal.sync = \"every\" or \"group\", or write = \"default\""};
     }
     if (s.workload.levels.write.kind != WriteLevelSpec::Kind::kAny ||
@@ -309,8 +310,7 @@ class Quorum final : public Design {
       return {};
     }
     return {
-        "level \"any\" is met by a hint, and there are none with "
-        "replication.quorum.hints = false",
+        "level \"any\" requires hints, but replication.quorum.hints is false",
         "set hints = true, or write = \"k(1)\""};
   }
 
@@ -321,10 +321,10 @@ class Quorum final : public Design {
         return NoSuchReads(s, "it has no leader",
                            "use \"local\", \"quorum\" or \"strong\"");
       case ReadLevelSpec::Kind::kSession:
-        return NoSuchReads(s, "its owners do not know what a session has seen",
+        return NoSuchReads(s, "replicas do not track sessions",
                            "use \"quorum\" or \"strong\"");
       case ReadLevelSpec::Kind::kBounded:
-        return NoSuchReads(s, "nothing limits how far an owner is behind",
+        return NoSuchReads(s, "replica lag is unbounded",
                            "use \"quorum\" or \"strong\"");
       case ReadLevelSpec::Kind::kStrong:
         return CheckStrongReads(Kv(s).replication.quorum);
@@ -413,9 +413,9 @@ class Quorum final : public Design {
       return state.StatusOf(node) == nullptr || !state.StatusOf(node)->forgot;
     });
     if (waiting.size() < 2) return std::nullopt;
-    return Waive(Waiver::kNoCopy, NodeNames(waiting),
-                 " lost stored data, and each waits for the data of the "
-                 "others");
+    return Waive(
+        Waiver::kNoCopy, NodeNames(waiting),
+        " lost stored data, and each is waiting for data from the others");
   }
 
   // Only anti-entropy reaches every key: hints can be lost, and a read repairs

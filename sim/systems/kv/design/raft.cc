@@ -74,7 +74,7 @@ class RaftElection {
     if (longest) return WhyNotElected(*longest);
     if (forgetful.empty()) return WhoRefuses(state_);
     return Waive(Waiver::kNoMajority, NodeNames(forgetful), state_.HowLost(),
-                 ": no voter is left that remembers its votes");
+                 ": no remaining voter has a record of its votes");
   }
 
  private:
@@ -130,9 +130,7 @@ void CheckWitness(const Scenario& s, DiagnosticsByPath* diagnostics) {
   constexpr Slice kPath = "replication.raft.witness";
   if (!MayHaveWitness(s)) {
     diagnostics->Error(
-        kPath,
-        "a witness is the last node of a single group of at least "
-        "three",
+        kPath, "a witness requires a single group of at least three nodes",
         "use cluster.groups = 1 and cluster.nodes = 3 or more");
   }
   for (const FaultSpec& fault : s.faults.timeline) {
@@ -140,8 +138,9 @@ void CheckWitness(const Scenario& s, DiagnosticsByPath* diagnostics) {
         fault.membership == MembershipAction::kTransferLeader) {
       continue;
     }
-    diagnostics->Error(kPath, "the members of a group with a witness are fixed",
-                       "remove the membership faults, or the witness");
+    diagnostics->Error(
+        kPath, "a group with a witness does not support membership changes",
+        "remove the membership faults, or the witness");
     return;
   }
 }
@@ -166,17 +165,19 @@ class Raft final : public Design {
     if (Kv(s).replication.raft.witness) CheckWitness(s, diagnostics);
     const bool calm = WithstandsOneWayLinks(s);
     if (shard::Replaces(Kv(s.cluster).balancer) && !calm) {
-      diagnostics->Warning("cluster.balancer.replace_after",
-                           "a replaced node that returns deposes leaders",
-                           "set pre_vote and check_quorum of replication.raft");
+      diagnostics->Warning(
+          "cluster.balancer.replace_after",
+          "a replaced node that returns can force leaders to step down",
+          "enable pre_vote and check_quorum in [replication.raft]");
     }
     if (SyncsBeforeAck(Kv(s).wal)) return;
     diagnostics->Warning(
         "wal.sync",
-        absl::StrCat("raft counts an entry once it is synced; with sync = \"",
+        absl::StrCat("Raft requires entries to be synced before they commit; "
+                     "with sync = \"",
                      NameOf(Kv(s).wal.sync),
                      "\" a power loss may lose committed entries"),
-        "use \"every\" or \"group\" unless that is what you want to see");
+        "use \"every\" or \"group\" unless this is intended");
   }
 
   InputError NeedsEveryNode(const Scenario&) const override { return {}; }
@@ -186,8 +187,8 @@ class Raft final : public Design {
 
   InputError WhyOneStops(const Scenario& s, bool reads) const override {
     if (VotersOf(s) == 2) {
-      return {"a majority of two replicas is both of them",
-              "three replicas go on without one"};
+      return {"with two replicas, a majority requires both",
+              "three replicas tolerate one failure"};
     }
     return reads ? InputError{} : WhyWritesNeedAll(s);
   }
@@ -226,7 +227,7 @@ class Raft final : public Design {
       return;
     }
     diagnostics->Warning(path + ".action",
-                         "a leader refuses new voters if more than one changes",
+                         "the leader rejects a change of more than one voter",
                          "set replication.raft.joint_membership = true, or add "
                          "and remove one node at a time");
   }

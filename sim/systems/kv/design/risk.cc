@@ -110,7 +110,7 @@ Weakness LateSync(const Scenario& s) {
   if (Kv(s).wal.sync == SyncPolicy::kNone ||
       !SyncsAtIntervals(Kv(s).storage, DesignOf(s).facts().has_log)) {
     return {kWorst,
-            "does not sync its WAL, so a power loss may cost many writes"};
+            "does not sync its WAL, so a power loss may lose many writes"};
   }
   return {2 + Kv(s).wal.delay, absl::StrCat("syncs its WAL only every ",
                                             DurationText(Kv(s).wal.delay))};
@@ -134,9 +134,9 @@ std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
   return {
       LateSync(s),
       WeakIf(write.kind == WriteLevelSpec::Kind::kMem,
-             "acknowledges writes that are only in the memory of a process"),
+             "acknowledges writes that are only in process memory"),
       WeakIf(!KeepsDurableWrites(Kv(s).storage, !leaderless),
-             "has a storage engine that may lose writes at a power loss"),
+             "has a storage engine that may lose writes on power loss"),
       alone ? Weakness{kWorst, "acknowledges writes that only one node has"}
             : WeakAfter(lowers, "stops waiting for a backup after ",
                         pb.degrade_after),
@@ -147,13 +147,12 @@ std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
              "may have two primaries at once"),
       WeakIf(
           HasClockVersions(s) && !design.GuaranteesOfCopies(s).keeps_concurrent,
-          "lets the clocks decide which write stays"),
+          "resolves conflicting writes by timestamp"),
       WeakAfter(leaderless &&
                     (quorum.sloppy || write.kind == WriteLevelSpec::Kind::kAny),
                 "counts hints as copies but drops them after ",
                 quorum.hint_ttl),
-      WeakAfter(DropsTombstones(s), "forgets deletions after ",
-                quorum.gc_grace),
+      WeakAfter(DropsTombstones(s), "drops tombstones after ", quorum.gc_grace),
       // A voter that has lost its disk may not vote, and one of two voters is
       // no majority.
       WeakIf(design.facts().votes && design.CopiesOfAKey(s) == 2 &&
@@ -243,11 +242,11 @@ std::string RiskText(const Risk& risk) {
   }
   parts.insert(parts.end(), risk.weaknesses.begin(), risk.weaknesses.end());
   if ((risk.loses & Risk::kNoFencing) != 0) {
-    parts.push_back("may let the former holder of a lock overwrite newer data");
+    parts.push_back("may let a previous lock holder overwrite newer data");
   }
   if ((risk.loses & Risk::kLostWrite) != 0) {
     parts.push_back(
-        "may return to older data if a disk drops a write without an error");
+        "may revert to older data if a disk silently drops a write");
   }
   if ((risk.loses & Risk::kWriteSkew) != 0) {
     parts.push_back(
@@ -256,15 +255,15 @@ std::string RiskText(const Risk& risk) {
   }
   if ((risk.stale & Risk::kNoOverlap) != 0) {
     parts.push_back(
-        "may return old values at any time, because R + W <= N: a read may ask "
-        "only nodes that do not have the last write");
+        "may return stale values at any time, because R + W <= N: a read may "
+        "reach only nodes that do not have the last write");
   } else if ((stale & ~loses) != 0) {
-    parts.push_back(absl::StrCat("may return old values ", WhenText(stale)));
+    parts.push_back(absl::StrCat("may return stale values ", WhenText(stale)));
   }
   if (risk.one_stops) {
-    parts.push_back("may stop writing while one node is down");
+    parts.push_back("may stop accepting writes while one node is down");
   } else if (risk.one_stops_reads) {
-    parts.push_back("may stop answering reads while one node is down");
+    parts.push_back("may stop serving reads while one node is down");
   }
   return absl::StrJoin(parts, ", and ");
 }

@@ -40,7 +40,9 @@ class Single final : public Design {
  public:
   const DesignFacts& facts() const override { return kSingleFacts; }
 
-  std::string Summary(const Scenario&) const override { return "single node"; }
+  std::string Summary(const Scenario&) const override {
+    return "no replication";
+  }
   std::string Title(const Scenario&) const override { return "A single node"; }
 
   void SetDefaults(const DocValue& document, Scenario* s) const override {
@@ -53,9 +55,10 @@ class Single final : public Design {
     if (s.cluster.nodes == 1) return;
     diagnostics->Error(
         "cluster.nodes",
-        absl::StrCat("model \"single\" is one node, and there are ",
-                     s.cluster.nodes),
-        "set cluster.nodes to 1 or leave it out, or choose another model");
+        absl::StrCat(
+            "model \"single\" requires one node, but cluster.nodes is ",
+            s.cluster.nodes),
+        "set cluster.nodes to 1, omit it, or choose another model");
   }
 
   InputError NeedsEveryNode(const Scenario& s) const override {

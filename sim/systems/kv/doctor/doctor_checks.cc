@@ -117,8 +117,8 @@ std::vector<Diagnosis> MachineFacts() {
   const long pages = ::sysconf(_SC_PHYS_PAGES);
   const long page = ::sysconf(_SC_PAGESIZE);
   std::vector<Diagnosis> facts = {
-      Fact("machine", absl::StrCat(Cores(), " cores, ", (pages * page) >> 30,
-                                   " GiB of memory"))};
+      Fact("machine", absl::StrCat(Counted(Cores(), "core"), ", ",
+                                   (pages * page) >> 30, " GiB of memory"))};
   facts.push_back(Program("g++", "g++"));
   facts.push_back(Program("clang++", "clang++-19"));
   facts.push_back(Program("cmake", "cmake"));
@@ -138,7 +138,7 @@ Diagnosis CheckRepeat() {
       same, "repeat",
       same ? absl::StrCat("two runs of ", CountText(first->events),
                           " events, same digest ", DigestText(first->digest))
-           : "two runs of one seed differ: wringer verify shows where",
+           : "two runs with the same seed diverged; wringer verify shows where",
       kNotDeterministic);
 }
 
@@ -172,14 +172,16 @@ Diagnosis CheckCanary() {
   for (std::uint64_t seed = 1; seed <= kCanaryRuns; ++seed) {
     const RunRecord clean = RunAndJudge({sound, seed, ""});
     if (clean.verdict == RunVerdict::kInconclusive) {
-      return Judged(false, "canary",
-                    absl::StrCat("a run without a bug proves nothing, seed ",
-                                 seed, ": ", clean.summary));
+      return Judged(
+          false, "canary",
+          absl::StrCat("inconclusive run without the planted bug, seed ", seed,
+                       ": ", clean.summary));
     }
     if (clean.verdict != RunVerdict::kPassed) {
-      return Judged(false, "canary",
-                    absl::StrCat("false alarm without a bug, seed ", seed, ": ",
-                                 clean.violation, " ", clean.summary));
+      return Judged(
+          false, "canary",
+          absl::StrCat("false positive without the planted bug, seed ", seed,
+                       ": ", clean.violation, " ", clean.summary));
     }
     if (!caught.empty()) continue;
     const RunRecord record = RunAndJudge({sick, seed, ""});
@@ -229,7 +231,7 @@ Diagnosis CheckStoredDigests() {
   const auto text = ReadFile(tree + "/tests/golden/digests.txt");
   if (tree.empty() || !text.ok()) {
     return {Health::kUnknown, "digests",
-            "skipped: this check needs a checkout of Wringer"};
+            "skipped: this check requires a checkout of Wringer"};
   }
   std::vector<std::string> wrong;
   std::size_t checked = 0;
@@ -248,7 +250,7 @@ Diagnosis CheckStoredDigests() {
   }
   return Judged(wrong.empty() && checked > 0, "digests",
                 wrong.empty()
-                    ? absl::StrCat(checked, " as stored")
+                    ? absl::StrCat(checked, " match the stored digests")
                     : absl::StrCat("different from the stored digest: ",
                                    absl::StrJoin(wrong, ", ")),
                 kNotDeterministic);
@@ -261,7 +263,7 @@ Diagnosis CheckMatrix() {
   if (tree.empty()) {
     return Judged(
         false, "matrix",
-        "--deep builds wringer and needs a checkout, and there is none here",
+        "--deep builds wringer and requires a source checkout; none was found",
         kToolFailed);
   }
   // Redirect the script's progress table to stderr, because stdout is reserved
@@ -270,13 +272,13 @@ Diagnosis CheckMatrix() {
       {.words = {"sh", "-c", "exec scripts/checks/determinism-matrix >&2"},
        .folder = tree,
        .capture = false});
-  return Judged(ended.ok(), "matrix",
-                ended.ok()
-                    ? "one digest under every compiler and environment"
-                    : absl::StrCat("scripts/checks/determinism-matrix ended "
-                                   "with ",
-                                   ended.code),
-                ended.code == 1 ? kNotDeterministic : kToolFailed);
+  return Judged(
+      ended.ok(), "matrix",
+      ended.ok()
+          ? "same digests with every compiler and environment"
+          : absl::StrCat("scripts/checks/determinism-matrix exited with code ",
+                         ended.code),
+      ended.code == 1 ? kNotDeterministic : kToolFailed);
 }
 
 }  // namespace wringer::sim

@@ -14,7 +14,7 @@ namespace wringer::sim {
 
 struct FaultCheck {
   bool had_effect = false;  // the fault had an effect, according to the ledger
-  std::string effect;       // "214 messages stopped", or why the check failed
+  std::string effect;       // "214 messages dropped", or why the check failed
   bool inert_noticed = false;  // when disabled, the ledger reports no effect
   bool ok() const { return had_effect && inert_noticed; }
 };

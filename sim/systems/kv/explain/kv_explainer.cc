@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/counted.h"
 #include "engine/base/marks.h"
 #include "reports/report/figures.h"
@@ -28,11 +29,12 @@ void TellConfigLoss(const JudgedRun& run, Lines* lines) {
   if (absl::c_none_of(run.result.ledger.entries(), lost)) return;
   lines->push_back(
       {LineSign::kWarning, "config service",
-       absl::StrCat("it lost data, so it may appoint a primary that lacks "
-                    "acknowledged writes",
-                    Kv(run.result).term_reused
-                        ? "; an epoch began twice, and oracles ended there"
-                        : ""),
+       absl::StrCat(
+           "it lost data, so it may appoint a primary that lacks "
+           "acknowledged writes",
+           Kv(run.result).term_reused
+               ? "; an epoch was reused, so the oracles stopped checking"
+               : ""),
        ""});
 }
 
@@ -71,10 +73,9 @@ std::string KeptLogText(const Scenario& scenario, const RunResult& result) {
   if (node == kNoNode) return "";
   return absl::StrCat(
       "up to ", reports::SizeText(longest), " on ", NodeName(node),
-      received == 0
-          ? "; no replica needed a snapshot"
-          : absl::StrCat("; snapshots of ", reports::SizeText(received),
-                         " were sent nevertheless"));
+      received == 0 ? "; no replica needed a snapshot"
+                    : absl::StrCat("; ", reports::SizeText(received),
+                                   " of snapshots still had to be sent"));
 }
 
 }  // namespace
@@ -90,28 +91,33 @@ std::string KvExplainer::Describe(const JudgedRun& run,
                                   const RuleResult& result) const {
   WR_CHECK(result.rule == Rule::kConflict);
   const WriteConflicts& conflicts = *Kv(run.result).conflicts;
-  std::string text = absl::StrCat(
-      conflicts.lost, " of ", conflicts.answered,
-      " acknowledged writes were overwritten by concurrent writes");
-  if (conflicts.changes > 0) {
-    absl::StrAppend(&text, "; ", conflicts.changes_missing, " of ",
-                    conflicts.changes,
-                    " changes of counters and sets are missing");
+  // A violation lists only what went wrong.
+  const bool held = result.status != RuleStatus::kViolated;
+  std::vector<std::string> parts;
+  if (held || conflicts.lost > 0) {
+    parts.push_back(absl::StrCat(
+        conflicts.lost, " of ", conflicts.answered,
+        " acknowledged writes were overwritten by concurrent writes"));
+  }
+  if (conflicts.changes > 0 && (held || conflicts.changes_missing > 0)) {
+    parts.push_back(absl::StrCat(conflicts.changes_missing, " of ",
+                                 conflicts.changes,
+                                 " counter and set updates are missing"));
   }
   if (conflicts.changes_doubled > 0) {
-    absl::StrAppend(&text, "; ", Counted(conflicts.changes_doubled, "addition"),
+    parts.push_back(Counted(conflicts.changes_doubled, "increment") +
                     " took effect twice");
   }
   if (conflicts.dropped > 0) {
-    absl::StrAppend(&text, "; stores dropped ",
-                    Counted(conflicts.dropped, "value"),
-                    " in favor of concurrent versions");
+    parts.push_back(absl::StrCat("stores dropped ",
+                                 Counted(conflicts.dropped, "value"),
+                                 " in favor of concurrent versions"));
   }
   if (conflicts.revived > 0) {
-    absl::StrAppend(&text, "; ", Counted(conflicts.revived, "value"),
-                    " came back after a write had replaced it");
+    parts.push_back(Counted(conflicts.revived, "value") +
+                    " reappeared after being overwritten");
   }
-  return text;
+  return absl::StrJoin(parts, "; ");
 }
 
 // A node received snapshots for much of the load, and the faults do not explain
@@ -131,11 +137,11 @@ std::string KvExplainer::HiddenWork(const RunResult& result) const {
                          return work.received > 0;
                        });
     if (4 * busy < result.load_ended) continue;
-    return absl::StrCat("replicas needed ", count, " snapshots, and ",
-                        NodeName(curve.node), " spent ",
-                        reports::ShortDuration(busy),
-                        " receiving them: the leader may delete its log faster "
-                        "than a snapshot arrives; see replication.keep_log");
+    return absl::StrCat(
+        "replicas needed ", Counted(count, "snapshot"), ", and ",
+        NodeName(curve.node), " spent ", reports::ShortDuration(busy),
+        " receiving them: the leader may be truncating its log faster than a "
+        "snapshot can be transferred; see replication.keep_log");
   }
   return "";
 }

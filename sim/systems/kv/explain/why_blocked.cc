@@ -66,10 +66,10 @@ std::string AbandonedLocksText(const RunResult& result,
       absl::c_none_of(abandoned, is_awaited)) {
     if (!restarted) return "";
     return "some clients were cut off; the others reached every node, but "
-           "their transactions met locks and restarted";
+           "their transactions restarted after lock conflicts";
   }
-  return "the locks of clients that were cut off blocked the others, until "
-         "leaders ended their transactions";
+  return "locks held by disconnected clients blocked the others until the "
+         "leaders resolved the abandoned transactions";
 }
 
 std::string WitnessText(const RunResult& result, const std::vector<NodeId>& up,
@@ -88,8 +88,8 @@ std::string WitnessText(const RunResult& result, const std::vector<NodeId>& up,
   }
   if (last == nullptr) return "";
   return absl::StrCat(NodeName(last->node), " was ", last->lag[middle],
-                      " committed entries behind, and the witness has no data "
-                      "and votes for no node that lacks them");
+                      " committed entries behind; the witness stores no data "
+                      "and does not vote for a node that lacks them");
 }
 
 }  // namespace wringer::sim

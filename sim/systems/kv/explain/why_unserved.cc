@@ -12,7 +12,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/substitute.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
@@ -320,8 +319,11 @@ std::vector<Suspect> FaultsOf(const RunResult& result,
     if (hit.empty() && !entry.nodes.empty()) continue;
     const FaultPhrases& words = InfoOf(entry.fault.kind).words;
     const std::string text =
-        absl::Substitute(*words.past != '\0' ? words.past : words.now,
-                         absl::StrJoin(hit, ", "), entry.target);
+        entry.fault.kind == FaultKind::kMoveShard
+            ? entry.target + " was being moved"
+            : FaultPhrase(*words.past != '\0' ? words.past : words.now,
+                          words.past_many, hit.size(), absl::StrJoin(hit, ", "),
+                          entry.target);
     const bool first = absl::c_linear_search(hit, leader);
     faults.insert(first ? faults.begin() + of_leader++ : faults.end(),
                   {text, span});
@@ -349,7 +351,7 @@ void AddConditions(const Scenario& scenario, const RunResult& result,
   const auto loses = [&](const LinkSpec& link) { return link.loss >= least; };
   if (scenario.network.quality.loss >= least ||
       absl::c_any_of(scenario.network.links, loses)) {
-    suspects->push_back({"the network of the scenario loses messages", span});
+    suspects->push_back({"the scenario's network drops messages", span});
   }
 }
 
@@ -430,6 +432,12 @@ std::string FailoverText(const Away& away, const Leaders& leaders) {
       absl::StrCat("the leader ", leaders.first, " was down, and ");
   for (const reports::ReportLeader& next : leaders.next) {
     if (next.node == leaders.first) continue;
+    if (leaders.next.size() > 1) {
+      const reports::ReportLeader& last = leaders.next.back();
+      return absl::StrCat(text, "the leader changed ", leaders.next.size(),
+                          " times, until ", last.node, " took over at ",
+                          reports::ShortDuration(last.from_ns));
+    }
     return absl::StrCat(text, next.node, " took over at ",
                         reports::ShortDuration(next.from_ns));
   }
@@ -447,9 +455,12 @@ std::string LateClientsText(Nanos timeout, const Leaders& leaders,
       std::abs(time.length() - waited) > timeout / 4) {
     return "";
   }
-  return absl::StrCat(WaitedText(timeout), ": the new leader began ",
-                      reports::ShortDuration(time.length() - failover),
-                      " before they were served");
+  const bool same = leaders.next.back().node == leaders.first;
+  return absl::StrCat(
+      WaitedText(timeout), ": they reached ",
+      same ? leaders.first : "the new leader", " ",
+      reports::ShortDuration(time.length() - failover),
+      same ? " after it had resumed service" : " after it took over");
 }
 
 struct Queue {
@@ -555,7 +566,7 @@ std::string DiskText(const NodeCurves& curves, const Interval& time) {
   if (disk.mean <= kLongDiskQueue) return "";
   std::string text =
       absl::StrCat("the disk of ", disk.node, " was busy: up to ",
-                   CountText(disk.greatest / 1000), " requests waited for it");
+                   CountText(disk.greatest / 1000), " requests were queued");
   for (const auto kind : {&NodeWork::received, &NodeWork::merged}) {
     const Busy busy = MostOf(curves, kind, time);
     if (busy.node != disk.node) continue;
@@ -576,18 +587,19 @@ std::string BacklogText(const NodeCurves& curves, const Interval& time) {
   const Queue log = LongestOf(curves, &NodeCurve::backlog, time);
   if (log.mean <= kLongQueue) return "";
   if (MostOf(curves, &NodeWork::executed, time).node.empty()) return "";
-  return absl::StrCat(log.node, " got more writes than it could commit: up to ",
-                      CountText(log.greatest), " waited in its log");
+  return absl::StrCat(log.node,
+                      " received more writes than it could commit: up to ",
+                      CountText(log.greatest), " were pending in its log");
 }
 
 std::string OverloadText(const Queue& queue, const Failures& failures) {
   std::string text =
       absl::StrCat(queue.node, " was overloaded: up to ",
-                   CountText(queue.greatest), " messages waited for it");
+                   CountText(queue.greatest), " messages were queued");
   if (failures.attempts >= 2 * failures.all && failures.all > 0) {
-    absl::StrAppend(&text, ", and clients that had given up asked again, ",
+    absl::StrAppend(&text, ", and clients retried after timeouts, with ",
                     failures.attempts / failures.all,
-                    " times for each operation");
+                    " attempts per operation");
   }
   return text;
 }
@@ -664,20 +676,20 @@ std::string CatchingUpText(const Scenario& scenario, const NodeCurves& curves,
       2 * (away.nodes.size() + 1) < members) {
     return "";
   }
-  return absl::StrCat(leaders.first, " led but could not commit, because ",
-                      away.text, " and ", busy.node,
-                      " was still receiving a snapshot");
+  return absl::StrCat(
+      leaders.first, " was the leader but could not commit, because ",
+      away.text, " and ", busy.node, " was still receiving a snapshot");
 }
 
 // Empty unless the settings explain this error.
 std::string WhyCallsFail(const Scenario& scenario, Slice error) {
   if (error == "unsupported" && Kv(scenario.cluster).upgrade) {
-    return "calls failed with \"unsupported\": with cluster.upgrade, new "
+    return "requests failed with \"unsupported\": with cluster.upgrade, new "
            "commands work only after every node has restarted";
   }
   if (error != "session unknown") return "";
   if (Kv(scenario.cluster).sessions >= scenario.workload.clients) {
-    return "the cluster had forgotten its clients";
+    return "the cluster had lost the client sessions";
   }
   return absl::StrCat(scenario.workload.clients,
                       " clients evicted each other's sessions, because the "
@@ -719,9 +731,10 @@ std::optional<Symptom> StrongSymptom(const Scenario& scenario,
   for (const std::uint32_t group : groups) {
     if (!DesignOf(scenario).facts().has_leader) break;
     if (LeadersIn(result, group, time).mostly_led) continue;
-    return Symptom{
-        Symptom::Kind::kNoLeader,
-        group == 0 ? "no node led" : absl::StrCat("no node led group ", group)};
+    return Symptom{Symptom::Kind::kNoLeader,
+                   group == 0
+                       ? "there was no leader"
+                       : absl::StrCat("group ", group, " had no leader")};
   }
   for (const auto text : {StallText, DiskText}) {
     std::string busy = text(curves, time);
@@ -746,20 +759,20 @@ Symptom WeakSymptom(const Scenario& scenario, const NodeCurves& curves,
   // "not leader" can also mean a slow leader: after a timeout, the client asks
   // the other nodes.
   const bool late =
-      error == "no answer" || (error == "not leader" && disk_busy);
+      error == "no response" || (error == "not leader" && disk_busy);
   if (!error.empty() && !late) {
     // StrongSymptom has already reported a long queue that makes progress.
     const Queue log = LongestOf(curves, &NodeCurve::backlog, time);
     if (log.mean > kLongQueue) {
-      return {
-          Symptom::Kind::kRefused,
-          absl::StrCat(log.node, " committed nothing: up to ",
-                       CountText(log.greatest), " writes waited in its log")};
+      return {Symptom::Kind::kRefused,
+              absl::StrCat(log.node, " committed nothing: up to ",
+                           CountText(log.greatest),
+                           " writes were pending in its log")};
     }
     // The error may come from the client itself, if it could not send the call.
     return {Symptom::Kind::kRefused,
-            absl::StrCat(disk_busy ? busy + "; " : "", "calls failed with \"",
-                         error, "\"")};
+            absl::StrCat(disk_busy ? busy + "; " : "",
+                         "requests failed with \"", error, "\"")};
   }
   std::string snapshot = SnapshotText(curves, time);
   if (!snapshot.empty()) return {Symptom::Kind::kNoAnswer, std::move(snapshot)};

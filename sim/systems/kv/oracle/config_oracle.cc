@@ -48,8 +48,9 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
       !absl::c_includes(view.members, view.in_sync)) {
     log_->Add(
         installed.node, "view",
-        absl::StrCat("the primary of epoch ", view.epoch.value(),
-                     " is not in sync, or an in-sync node is not a member"));
+        absl::StrCat("installed epoch ", view.epoch.value(),
+                     ", in which the primary is not in sync, or an in-sync "
+                     "node is not a member"));
   }
   if (it == views_.begin() || std::prev(it)->first <= forgettable_) return;
   CheckStep(installed.node, std::prev(it)->second, view);
@@ -65,37 +66,38 @@ void ConfigOracle::CheckStep(NodeId node,
                      view.epoch.value() % replication::kEpochsPerRound == 0;
   if (view.epoch != before.epoch.next() && !jumps) {
     log_->Add(node, "view",
-              absl::StrCat("epoch ", view.epoch.value(), " follows ",
-                           before.epoch.value()));
+              absl::StrCat("installed epoch ", view.epoch.value(),
+                           " directly after epoch ", before.epoch.value()));
     return;
   }
   if (view.floor < before.floor) {
-    log_->Add(node, "view",
-              absl::StrCat(
-                  "epoch ", view.epoch.value(),
-                  " requires less of the next primary than the epoch before"));
+    log_->Add(
+        node, "view",
+        absl::StrCat(
+            "installed epoch ", view.epoch.value(),
+            ", which lowers the log position that the next primary must have"));
   }
   if (view.primary == kNoNode) {
     if (before.primary == kNoNode || view.in_sync != before.in_sync) {
-      log_->Add(
-          node, "view",
-          absl::StrCat(
-              "epoch ", view.epoch.value(),
-              " is sealed twice, or has another in-sync set than before"));
+      log_->Add(node, "view",
+                absl::StrCat("installed epoch ", view.epoch.value(),
+                             ", which is sealed twice, or changes the in-sync "
+                             "set while sealed"));
     }
     return;
   }
   // After a restore, nobody is in sync, so the service may appoint any member.
   if (view.primary == before.primary || before.in_sync.empty()) return;
   if (!absl::c_binary_search(before.in_sync, view.primary)) {
-    log_->Add(
-        node, "view",
-        absl::StrCat(NodeName(view.primary), " leads epoch ",
-                     view.epoch.value(), " and was not in sync before it"));
+    log_->Add(node, "view",
+              absl::StrCat("installed epoch ", view.epoch.value(),
+                           ", whose primary ", NodeName(view.primary),
+                           " was not in sync in the previous epoch"));
   } else if (!absl::c_includes(before.in_sync, view.in_sync)) {
     log_->Add(node, "view",
-              absl::StrCat("epoch ", view.epoch.value(),
-                           " has a new primary and a node newly in sync"));
+              absl::StrCat("installed epoch ", view.epoch.value(),
+                           ", which both changes the primary and adds a node "
+                           "to the in-sync set"));
   }
 }
 
@@ -126,10 +128,8 @@ void ConfigOracle::CheckLeader(NodeId node, const replication::Status& status,
   // its term. So `now` is the next configuration after `seen`.
   if (seen.term == now.term && !Meet(seen, now)) {
     log_->Add(node, "quorum",
-              absl::StrCat(
-                  "leads term ", now.term.value(),
-                  " with voters whose majorities need not overlap with those "
-                  "before"));
+              absl::StrCat("changed the voters in term ", now.term.value(),
+                           " so that old and new majorities may not overlap"));
   }
   seen = std::move(now);
 }

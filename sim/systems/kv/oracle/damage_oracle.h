@@ -75,8 +75,8 @@ class DamageOracle final : public Oracle {
       return;
     }
     log_->Add(node, "snapshot",
-              absl::StrCat("no fault had corrupted a disk, but it refused a "
-                           "replica snapshot: ",
+              absl::StrCat("rejected a replica snapshot although no fault had "
+                           "corrupted a disk: ",
                            why.message()));
   }
   void OnInstalled(const replica::SnapshotInstalledAt&) override {
@@ -92,8 +92,8 @@ class DamageOracle final : public Oracle {
     scrub->second.now = false;
     if (++scrub->second.missed != kMaxMissed) return;
     log_->Add(node, "scrub",
-              absl::StrCat("its scrub has read corrupt data ", kMaxMissed,
-                           " times and reported nothing"));
+              absl::StrCat("scrubbed corrupt data ", kMaxMissed,
+                           " times without detecting it"));
   }
 
  private:
@@ -108,10 +108,11 @@ class DamageOracle final : public Oracle {
   void CheckDamage(NodeId node, const absl::Status& damage) {
     if (damaged_.contains(node) || write_failed_.contains(node)) return;
     if (hides_losses_(node)) return;
-    log_->Add(node, "damage",
-              absl::StrCat(
-                  "no fault had corrupted its disk, but its data is corrupt: ",
-                  damage.message()));
+    log_->Add(
+        node, "damage",
+        absl::StrCat(
+            "found corrupt data although no fault had corrupted its disk: ",
+            damage.message()));
   }
   void NoteDamage(NodeId node) {
     damaged_.insert(node);

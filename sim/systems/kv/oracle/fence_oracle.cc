@@ -10,9 +10,9 @@ void FenceOracle::OnPromise(const replica::PromisingMessageSent& sent) {
   const auto [it, first] = acknowledged_by_.emplace(at.term, sent.node);
   if (first || it->second == sent.node) return;
   log_->Add(sent.node, "fence",
-            absl::StrCat("acknowledges a write of epoch ", at.term.value(),
-                         " in which ", NodeName(it->second),
-                         " has acknowledged writes"),
+            absl::StrCat("acknowledged a write in epoch ", at.term.value(),
+                         ", in which ", NodeName(it->second),
+                         " had already acknowledged writes"),
             at.index);
 }
 
@@ -20,7 +20,7 @@ void FenceOracle::OnRole(const replica::RoleChanged& role) {
   Term& acting = acting_[role.node];
   if (role.term < acting) {
     log_->Add(role.node, "fence",
-              absl::StrCat("acts in epoch ", role.term.value(),
+              absl::StrCat("went back to epoch ", role.term.value(),
                            " after it had adopted epoch ", acting.value()));
   }
   acting = role.term;
@@ -30,7 +30,7 @@ void FenceOracle::OnRole(const replica::RoleChanged& role) {
   log_->Checked(Rule::kGrant);
   if (it->second == role.node) return;
   log_->Add(role.node, "grant",
-            absl::StrCat("leads in epoch ", role.term.value(),
+            absl::StrCat("is primary in epoch ", role.term.value(),
                          ", which was granted to ", NodeName(it->second)));
 }
 

@@ -14,16 +14,17 @@ void LeaderOracle::OnRole(const replica::RoleChanged& role) {
     log_->Checked(Rule::kOneLeader);
     const auto [it, first] = leaders_.emplace(role.term, role.node);
     if (!first && it->second != role.node) {
-      log_->Add(role.node, "one-leader",
-                absl::StrCat("leads in term ", role.term.value(), ", in which ",
-                             NodeName(it->second), " led before"));
+      log_->Add(
+          role.node, "one-leader",
+          absl::StrCat("is leader in term ", role.term.value(), ", in which ",
+                       NodeName(it->second), " was already leader"));
     }
   }
   if (role.term < replica.greatest) {
     log_->Add(
         role.node, "fence",
-        absl::StrCat("leads in term ", role.term.value(),
-                     " after it had led in term ", replica.greatest.value()));
+        absl::StrCat("is leader in term ", role.term.value(),
+                     " after being leader in term ", replica.greatest.value()));
   }
   replica.term = role.term;
   replica.meta = role.meta;

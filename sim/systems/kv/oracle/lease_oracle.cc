@@ -7,6 +7,15 @@
 #include "sim/world/core/rounded_time.h"
 
 namespace wringer::sim {
+namespace {
+
+// A node that confuses its clocks may hold a lease for decades.
+std::string RemainingText(Nanos left) {
+  constexpr Nanos kYear = kSecond * 60 * 60 * 24 * 365;
+  return left > kYear ? "more than a year" : "another " + RoundedTime(left);
+}
+
+}  // namespace
 
 void LeaseOracle::OnView(const replica::ViewInstalled& installed) {
   const replication::ClusterView& view = *installed.view;
@@ -21,7 +30,7 @@ void LeaseOracle::OnView(const replica::ViewInstalled& installed) {
     log_->Add(installed.node, "lease",
               absl::StrCat(shared_ ? "changed the chain of " : "appointed ",
                            NodeName(view.primary), " while ", NodeName(holder),
-                           " has a lease for another ", RoundedTime(left)));
+                           " holds a lease for ", RemainingText(left)));
   }
 }
 
@@ -55,7 +64,7 @@ void LeaseOracle::AfterEvent(const EventRecord& event) {
     }
     log_->Add(event.node, "lease",
               absl::StrCat("holds a lease while ", NodeName(other),
-                           " has one for another ", RoundedTime(left)));
+                           " holds one for ", RemainingText(left)));
     ++it;
   }
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 
 namespace wringer::sim {
 namespace {
@@ -63,13 +64,15 @@ void OwnerOracle::CheckContents(const replica::OwnershipChanged& change) {
   log_->Checked(Rule::kShardMove);
   if (frozen->second == change.held) return;
   const std::uint64_t count = frozen->second.count;
-  log_->Add(change.node, "shard-move",
-            absl::StrCat(
-                "group ", change.group.value(), " took over ",
-                shard::RangeText(change.change->keys, table_.placement()),
-                " with ", change.held.count, " records, but the old owner had ",
-                count == change.held.count ? "others" : absl::StrCat(count)),
-            change.position.index);
+  log_->Add(
+      change.node, "shard-move",
+      absl::StrCat(
+          "took over ",
+          shard::RangeText(change.change->keys, table_.placement()),
+          " for group ", change.group.value(), " with ",
+          Counted(change.held.count, "record"), ", but the old owner had ",
+          count == change.held.count ? "different data" : absl::StrCat(count)),
+      change.position.index);
 }
 
 void OwnerOracle::OnServed(const KeysServed& served) {
@@ -84,12 +87,13 @@ void OwnerOracle::OnServed(const KeysServed& served) {
   }
   log_->Add(
       served.node, "served",
-      absl::StrCat("group ", served.group.value(), " answered for ",
+      absl::StrCat("served ",
                    served.keys.end == served.keys.begin + '\0'
                        ? std::string(shard::UserKey(table_.placement(),
                                                     served.keys.begin))
                        : shard::RangeText(served.keys, table_.placement()),
-                   ", which it did not own for a client with epoch ",
+                   " for group ", served.group.value(),
+                   ", which was not the owner in the client's epoch ",
                    served.routed.value()),
       served.at);
 }
@@ -103,11 +107,12 @@ void OwnerOracle::CheckAgainst(NodeId node, GroupId id, const Group& changed) {
         if (theirs.holding != Holding::kOwned) continue;
         const auto both = Common({first, mine.end}, {begin, theirs.end});
         if (!both) continue;
-        log_->Add(node, "one-owner",
-                  absl::StrCat("groups ", id.value(), " and ", other_id.value(),
-                               " both own ",
-                               shard::RangeText(*both, table_.placement())),
-                  changed.at);
+        log_->Add(
+            node, "one-owner",
+            absl::StrCat("applied a shard change after which groups ",
+                         id.value(), " and ", other_id.value(), " both own ",
+                         shard::RangeText(*both, table_.placement())),
+            changed.at);
       }
     }
   }
@@ -136,7 +141,7 @@ void OwnerOracle::CheckRow(const shard::Row& row) {
   }
   log_->Add(
       kNoNode, "one-owner",
-      absl::StrCat("the directory gives ",
+      absl::StrCat("the directory assigns ",
                    shard::RangeText(row.keys, table_.placement()), " to group ",
                    row.group.value(), ", which does not own it"));
 }

@@ -1,12 +1,20 @@
 #include "sim/systems/kv/oracle/promise_oracle.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "sim/systems/kv/oracle/position_text.h"
 
 namespace wringer::sim {
+namespace {
+
+std::string LogEndText(LogPosition end) {
+  return end.index == LogIndex() ? "an empty log" : PositionText(end);
+}
+
+}  // namespace
 
 void PromiseOracle::OnAppended(const replica::EntriesAppended& appended) {
   Ledger& ledger = ledgers_[appended.node];
@@ -135,16 +143,19 @@ void PromiseOracle::CheckInstant(NodeId node, const Ledger& ledger,
   // log.
   const LogIndex kept = std::max(view.durable.log.index, view.log_base.index);
   if (ledger.log.index > kept) {
-    log_->Add(node, "promise",
-              absl::StrCat("promised the log up to ", PositionText(ledger.log),
-                           " while it was durable only up to ",
-                           PositionText(view.durable.log)),
-              ledger.log.index);
+    log_->Add(
+        node, "promise",
+        absl::StrCat("acknowledged the log up to ", PositionText(ledger.log),
+                     view.durable.log.index == LogIndex()
+                         ? " while none of it was durable"
+                         : " while it was durable only up to " +
+                               PositionText(view.durable.log)),
+        ledger.log.index);
   }
   if (ledger.meta > view.durable.meta) {
     log_->Add(node, "promise",
-              absl::StrCat("promised hard state ", ledger.meta.value(),
-                           " while only ", view.durable.meta.value(),
+              absl::StrCat("reported hard state ", ledger.meta.value(),
+                           " as durable while only ", view.durable.meta.value(),
                            " was durable"));
   }
 }
@@ -163,7 +174,8 @@ void PromiseOracle::CheckShadow(const replica::ReplicaView& view,
   if (missing.empty()) return;
   log_->Add(
       view.id, "promise",
-      absl::StrCat("promised what its durable image does not hold: ", missing),
+      absl::StrCat("acknowledged data that would not survive a power loss: ",
+                   missing),
       ledger->log.index);
 }
 
@@ -189,12 +201,11 @@ void PromiseOracle::CheckCut(const replica::ReplicaView& view, Ledger* ledger) {
   const std::string missing = probe_->MissingAfterPowerLoss(
       view.id, durable, MetaVersion(), ledger->known_damage);
   if (missing.empty()) return;
-  log_->Add(
-      view.id, "recovery",
-      absl::StrCat("cut its log and reports it durable up to ",
-                   PositionText(durable),
-                   ", but a recovery of its disk does not find ", missing),
-      durable.index);
+  log_->Add(view.id, "recovery",
+            absl::StrCat("truncated its log and reported it durable up to ",
+                         PositionText(durable),
+                         ", but it would not survive a power loss: ", missing),
+            durable.index);
 }
 
 void PromiseOracle::OnServing(const replica::ReplicaView& view) {
@@ -214,9 +225,8 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
     // cache.
     ledger.damaged |= needed && ledger.ever_damaged;
   }
-  for (const LogIndex damaged : ledger.damage_at_halt) {
-    ledger.known_damage.push_back(damaged);
-  }
+  std::ranges::copy(ledger.damage_at_halt,
+                    std::back_inserter(ledger.known_damage));
   std::ranges::sort(ledger.known_damage);
   ReleaseInstalled(view, &ledger);
   const bool held = !ledger.damaged && (promises_.synced || !ledger.power_lost);
@@ -224,10 +234,11 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
   // the position that recovery found.
   const LogPosition found = std::max(view.log_last, view.log_base);
   if (held && found < ledger.log) {
-    log_->Add(view.id, "promise",
-              absl::StrCat("promised the log up to ", PositionText(ledger.log),
-                           " and came back with ", PositionText(found)),
-              ledger.log.index);
+    log_->Add(
+        view.id, "promise",
+        absl::StrCat("acknowledged the log up to ", PositionText(ledger.log),
+                     " but restarted with ", LogEndText(found)),
+        ledger.log.index);
   }
   // A damaged disk may lose entries, but the node must report that. This is not
   // required if the design does not sync, or if no later record proves that the
@@ -237,22 +248,23 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
   const LogPosition owed = std::min(ledger.log, ledger.proven);
   if (ledger.damaged && promises_.synced && !reports_loss && found < owed) {
     log_->Add(view.id, "promise",
-              absl::StrCat("promised the log up to ", PositionText(owed),
+              absl::StrCat("acknowledged the log up to ", PositionText(owed),
                            ", restarted from a corrupted disk with ",
-                           PositionText(found), " and did not report the loss"),
+                           LogEndText(found), " and did not report the loss"),
               owed.index);
   }
   if (!ledger.damaged && !ledger.power_lost && found < ledger.written) {
     log_->Add(view.id, "promise",
-              absl::StrCat("promised to have written the log up to ",
-                           PositionText(ledger.written), " and came back with ",
-                           PositionText(found)),
+              absl::StrCat("reported the log as written up to ",
+                           PositionText(ledger.written), " but restarted with ",
+                           LogEndText(found)),
               ledger.written.index);
   }
   if (held && view.durable.meta < ledger.meta) {
     log_->Add(view.id, "promise",
-              absl::StrCat("promised hard state ", ledger.meta.value(),
-                           " and came back with ", view.durable.meta.value()));
+              absl::StrCat("reported hard state ", ledger.meta.value(),
+                           " as durable but restarted with ",
+                           view.durable.meta.value()));
   }
   // `found` includes damaged entries, which the node may still truncate. So
   // after damage, the earlier promises about the log no longer count.

@@ -30,15 +30,14 @@ void StateOracle::OnApplied(const replica::EntryApplied& applied) {
         applied.node, "log",
         absl::StrCat("applied ", PositionText(applied.position), ", but ",
                      slot.node == applied.node ? "it" : NodeName(slot.node),
-                     " had applied another entry at this index, of term ",
+                     " had applied a different entry at this index, from term ",
                      slot.term.value(), " (State Machine Safety)"),
         applied.position.index);
   }
   if (same && slot.state_digest != applied.state_digest && reused_.empty()) {
     log_->Add(applied.node, "state",
-              absl::StrCat("holds other data after ",
-                           PositionText(applied.position), " than ",
-                           NodeName(slot.node), " held after the same entry"),
+              absl::StrCat("has a different state than ", NodeName(slot.node),
+                           " after applying ", PositionText(applied.position)),
               applied.position.index);
   }
   if (!same) {
@@ -57,10 +56,12 @@ void StateOracle::CheckCursor(const replica::EntryApplied& applied) {
   if (applied.position.index != before.index.next()) {
     log_->Add(applied.node, "fence",
               absl::StrCat("applied ", PositionText(applied.position),
-                           " directly after ", PositionText(before),
+                           before.index == LogIndex()
+                               ? " to an empty state"
+                               : " directly after " + PositionText(before),
                            applied.position.index > before.index
-                               ? ", and skipped the entries between them"
-                               : ", and so went back in its log"),
+                               ? ", skipping the entries in between"
+                               : ", moving backwards in its log"),
               applied.position.index);
   } else if (applied.position.term < before.term) {
     log_->Add(applied.node, "fence",
@@ -86,12 +87,12 @@ void StateOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
   const Slot& slot = At(installed.position.index);
   if (slot.term == installed.position.term &&
       slot.state_digest != installed.state_digest && reused_.empty()) {
-    log_->Add(installed.node, "state",
-              absl::StrCat("installed a snapshot as of ",
-                           PositionText(installed.position),
-                           " that holds other data than ", NodeName(slot.node),
-                           " did"),
-              installed.position.index);
+    log_->Add(
+        installed.node, "state",
+        absl::StrCat("installed a snapshot as of ",
+                     PositionText(installed.position),
+                     " that differs from the state of ", NodeName(slot.node)),
+        installed.position.index);
   }
 }
 

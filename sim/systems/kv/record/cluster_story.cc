@@ -48,11 +48,11 @@ std::string ContentsOf(replication::EntryKind kind, Slice payload,
     case wire::OpKind::kDelete:
       return absl::StrCat(" (", WriteText(command, placement), ")");
     case wire::OpKind::kRegisterSession:
-      return " (a client opens a session)";
+      return " (a session registration)";
     case wire::OpKind::kTxn:
-      return " (a step of a transaction)";
+      return " (a transaction step)";
     case wire::OpKind::kShard:
-      return " (a step of a shard move)";
+      return " (a shard move step)";
     default:
       return "";
   }
@@ -154,19 +154,19 @@ class ClusterStory::GroupReports final : public Oracle {
         view.log_last.index == LogIndex()
             ? ""
             : absl::StrCat(": its log ends at ", PositionText(view.log_last),
-                           ", and its data is as of entry ",
+                           ", and its applied index is ",
                            view.applied.index.value());
     Tell(view.id, "restart", absl::StrCat("has restarted", log));
   }
   void OnInstalling(const replica::SnapshotInstalling& installing) override {
     Tell(installing.node, "snapshot",
-         absl::StrCat("begins to install a snapshot as of ",
+         absl::StrCat("starts installing a snapshot as of ",
                       PositionText(installing.position)));
   }
   void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
     NoteLogEnd(installed.node, installed.position);
     Tell(installed.node, "snapshot",
-         absl::StrCat("replaces its data by a snapshot as of ",
+         absl::StrCat("replaces its data with a snapshot as of ",
                       PositionText(installed.position)));
   }
   void OnOwnership(const replica::OwnershipChanged& changed) override {
@@ -175,15 +175,15 @@ class ClusterStory::GroupReports final : public Oracle {
     if (kind == Kind::kImport || changed.position.index <= moved_) return;
     moved_ = changed.position.index;
     const char* const what = kind == Kind::kFreeze  ? "stops serving"
-                             : kind == Kind::kGrant ? "begins to serve"
-                                                    : "deletes its data of";
+                             : kind == Kind::kGrant ? "starts serving"
+                                                    : "deletes its copy of";
     const bool exclusive = story_.placement_ == shard::Placement::kRange &&
                            !changed.change->keys.end.empty();
     story_.Note(
         changed.node, what,
         absl::StrCat("Group ", group_.value(), " ", what, " the keys ",
                      shard::RangeText(changed.change->keys, story_.placement_),
-                     exclusive ? ", excluding the latter." : "."));
+                     exclusive ? " (end exclusive)." : "."));
   }
 
  private:
@@ -258,7 +258,7 @@ void ClusterStory::NoteSync(NodeId node) {
   if (!view || view->durable.log.index < entry->second.index) return;
   entry_.Add(
       now(), node,
-      absl::StrCat("counts ", PositionText(entry->second), " as synced"));
+      absl::StrCat("reports ", PositionText(entry->second), " as durable"));
   unsynced_.erase(entry);
 }
 
@@ -286,7 +286,7 @@ NodeAccount ClusterStory::Account(const reports::History& history) const {
     if (witness_ == kNoNode || step.node != witness_) continue;
     absl::StrAppend(&step.detail, step.detail.empty() ? "" : " ",
                     NodeName(witness_),
-                    " is the witness, which keeps no data of entries.");
+                    " is the witness, which does not store entry contents.");
     break;
   }
   // Events on the node that broke the rule come first, and then the rarest.
@@ -306,7 +306,7 @@ NodeAccount ClusterStory::Account(const reports::History& history) const {
     account.context.push_back(context_.at({kind, !elsewhere}).last);
     if (count == 1) continue;
     account.context.back().detail =
-        absl::StrCat("The last of ", count, " such events",
+        absl::StrCat("This is the last of ", count, " similar events",
                      elsewhere ? "." : " on this node.");
   }
   moves_.AddTo(&account);

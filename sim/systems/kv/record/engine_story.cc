@@ -48,10 +48,11 @@ void EngineStory::Check(Nanos now, const replica::EntryApplied& applied,
   const auto& [index, right] = *std::prev(written);
   if (index < states_[applied.node].unknown_until || removed == right.digest)
     return;
-  std::string returned = removed == 0 ? "nothing" : "";
+  std::string returned = removed == 0 ? "no value" : "";
   for (const auto& [older, version] : versions) {
     if (older < index && version.digest == removed) {
-      returned = "the old version " + reports::VersionText(version.tag.value());
+      returned =
+          "the stale version " + reports::VersionText(version.tag.value());
     }
   }
   if (returned.empty()) return;
@@ -61,7 +62,7 @@ void EngineStory::Check(Nanos now, const replica::EntryApplied& applied,
                    " returns ", returned, " for ", key, ", when entry ",
                    applied.position.index.value(), " overwrites it."),
       absl::StrCat("It had stored ", right.tombstone ? "the tombstone " : "",
-                   reports::VersionText(right.tag.value()), " with entry ",
+                   reports::VersionText(right.tag.value()), " in entry ",
                    index.value(), ", at ", reports::MomentText(right.at), ".")};
 }
 

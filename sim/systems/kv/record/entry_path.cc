@@ -46,13 +46,15 @@ void EntryPath::LookAtNode(const EventRecord& event) {
     const bool durable = view->durable.log.index.value() >= index;
     if (held && copy.first_held < 0) copy.first_held = world_->scenario_now();
     if (held && !copy.held) {
-      Add(event.node, absl::StrCat("has ", EntryText(index)), CauseOf(event));
+      Add(event.node, absl::StrCat("stores ", EntryText(index)),
+          CauseOf(event));
     } else if (!held && copy.held) {
       Add(event.node,
-          absl::StrCat("no longer has ", EntryText(index),
-                       copy.durable ? ", which was durable"
-                                    : ", which was never durable here",
-                       copy.promised ? ", although it had promised it" : ""),
+          absl::StrCat(
+              "no longer has ", EntryText(index),
+              copy.durable ? ", which was durable"
+                           : ", which was never durable here",
+              copy.promised ? ", although it had acknowledged it" : ""),
           absl::StrCat("its log ends at ", view->log_last.index.value()));
       copy.promised = false;
     }
@@ -86,7 +88,7 @@ void EntryPath::Reports::OnPromise(
     copy.promised = true;
     if (copy.first_held < 0) copy.first_held = path->world_->scenario_now();
     path->Add(promise.node,
-              absl::StrCat("promises ", EntryText(index), " to ",
+              absl::StrCat("acknowledges ", EntryText(index), " to ",
                            NodeName(promise.to)),
               promise.is_reply ? "a response to a client" : "");
   }
@@ -98,7 +100,7 @@ void EntryPath::Reports::OnApplied(const replica::EntryApplied& applied) {
   Copy& copy = path->copies_[{applied.node, index}];
   if (copy.first_held < 0) copy.first_held = path->world_->scenario_now();
   path->Add(applied.node,
-            absl::StrCat("executes ", EntryText(index), " (term ",
+            absl::StrCat("applies ", EntryText(index), " (term ",
                          applied.position.term.value(), ")"),
             "");
 }

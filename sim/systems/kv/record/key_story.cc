@@ -47,6 +47,7 @@ void KeyStory::OnStoreChanged(Nanos now, const replica::StoreChanged& change) {
   // A boot reports every key again.
   if (old != copies_.end() && old->second.values == copy.values) return;
   const reports::Tag tag = copy.version.op.value();
+  if (copy.tombstone) deleted_at_.try_emplace(tag, now);
   if (tag == question_.older || tag == question_.newer) {
     versions_[tag] = copy.version;
   }
@@ -59,7 +60,7 @@ void KeyStory::OnStoreChanged(Nanos now, const replica::StoreChanged& change) {
                      hint ? " as a hint for " + NodeName(change.owner) : ""),
         old == copies_.end()
             ? ""
-            : absl::StrCat("It had ", old->second.values, "."));
+            : absl::StrCat("Previous value: ", old->second.values, "."));
   }
   copies_[place] = copy;
 }
@@ -67,33 +68,37 @@ void KeyStory::OnStoreChanged(Nanos now, const replica::StoreChanged& change) {
 void KeyStory::Remove(Nanos now, const replica::StoreChanged& change,
                       const Copy& copy) {
   if (!IsTold(now, copy)) return;
-  const std::string age = DurationText(now - copy.since);
   if (change.space == replication::StoreSpace::kHint) {
-    return steps_.Add(now, change.node,
-                      absl::StrCat("removes the hint of ", change.key, " for ",
-                                   NodeName(change.owner)),
-                      absl::StrCat("It kept it for ", age, " (hint_ttl = ",
-                                   DurationText(options_.hint_ttl), ")."));
+    return steps_.Add(
+        now, change.node,
+        absl::StrCat("removes the hint for key ", change.key, " to ",
+                     NodeName(change.owner)),
+        absl::StrCat("The hint was kept for ", DurationText(now - copy.since),
+                     " (hint_ttl = ", DurationText(options_.hint_ttl), ")."));
   }
   if (!copy.tombstone) {
     return steps_.Add(
         now, change.node,
         absl::StrCat("removes ", copy.values, " of ", change.key));
   }
-  const std::string kept =
-      absl::StrCat(age, " (gc_grace = ", DurationText(options_.gc_grace), ")");
+  const Nanos deleted =
+      deleted_at_.try_emplace(copy.version.op.value(), copy.since)
+          .first->second;
+  const std::string age =
+      absl::StrCat(DurationText(now - deleted),
+                   " old (gc_grace = ", DurationText(options_.gc_grace), ")");
   steps_.Add(
       now, change.node,
       absl::StrCat("purges the tombstone ", copy.values, " of ", change.key),
-      absl::StrCat("It kept it for ", kept, "."));
+      absl::StrCat("The tombstone was ", age, "."));
   if (copy.version.op.value() != question_.newer) return;
   for (const auto& [place, other] : copies_) {
     if (other.version.op.value() != question_.older || other.tombstone)
       continue;
     purge_text_ = absl::StrCat(
         NodeName(change.node), " purged the tombstone of ", change.key,
-        " after ", kept, ", while ", NodeName(place.first), " still held ",
-        other.values, ". So the deleted value came back.");
+        " when it was ", age, ", while ", NodeName(place.first), " still held ",
+        other.values, ". The deleted value was resurrected.");
   }
 }
 
@@ -120,7 +125,7 @@ std::string KeyStory::ClockText() const {
       VersionText(older->first), ", but its timestamp, from the clock of ",
       NodeName(newer->second.node), ", is ",
       DurationText(Nanos(older->second.time - newer->second.time)),
-      " earlier than that from the clock of ", NodeName(older->second.node),
+      " earlier than the timestamp from ", NodeName(older->second.node),
       ". So last-writer-wins kept ", VersionText(older->first), ".");
 }
 

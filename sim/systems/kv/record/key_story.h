@@ -45,6 +45,8 @@ class KeyStory {
   std::map<std::pair<NodeId, NodeId>, Copy> copies_;
   // Of StoryQuestion::older and StoryQuestion::newer.
   std::map<reports::Tag, replication::Version> versions_;
+  // When each tombstone was first stored. Repair may bring a purged one back.
+  std::map<reports::Tag, Nanos> deleted_at_;
   std::string purge_text_;
   StepList steps_;
 };

@@ -47,11 +47,11 @@ void LogDifferences::Compare() {
     // before a snapshot are not known).
     if (common == LogPosition() || common.index >= shorter) continue;
     const LogIndex at = common.index.next();
-    texts_.push_back(absl::StrCat(
-        "entry ", at.value(), " is of term ", log.TermAt(at).value(), " on ",
-        NodeName(node), " and of term ", best.TermAt(at).value(), " on ",
-        NodeName(newest), "; the logs agree up to entry ",
-        common.index.value()));
+    texts_.push_back(
+        absl::StrCat("entry ", at.value(), " has term ", log.TermAt(at).value(),
+                     " on ", NodeName(node), " but term ",
+                     best.TermAt(at).value(), " on ", NodeName(newest),
+                     "; the logs agree up to entry ", common.index.value()));
   }
 }
 

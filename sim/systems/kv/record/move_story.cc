@@ -49,7 +49,7 @@ void MoveStory::OnChange(const Place& place, const shard::Change& change) {
   }
   const std::string range = shard::RangeText(change.keys, placement_);
   for (const auto& [step, verb] : {std::pair(frozen_, " stops serving"),
-                                   std::pair(place, " begins to serve")}) {
+                                   std::pair(place, " starts serving")}) {
     account_.steps.push_back({step.at, step.node,
                               absl::StrCat("Group ", step.group.value(), verb,
                                            " the keys ", range, ".")});
@@ -60,10 +60,9 @@ void MoveStory::Tell(const std::string& routing_key, const Key& key,
                      GroupId new_owner) {
   const Slice name = shard::UserKey(placement_, routing_key);
   account_ = {};
-  account_.why =
-      absl::StrCat("Group ", key.written.group.value(), " executed ",
-                   key.command, ", but group ", new_owner.value(),
-                   " took the key over without a copy of that write.");
+  account_.why = absl::StrCat("Group ", key.written.group.value(), " applied ",
+                              key.command, ", but group ", new_owner.value(),
+                              " took over the key without that write.");
   if (key.copied && key.copied->group == new_owner) {
     account_.steps.push_back(
         {key.copied->at, key.copied->node,
@@ -73,20 +72,22 @@ void MoveStory::Tell(const std::string& routing_key, const Key& key,
   }
   account_.steps.push_back({key.written.at, key.written.node,
                             absl::StrCat("Group ", key.written.group.value(),
-                                         " executes ", key.command, ".")});
+                                         " applies ", key.command, ".")});
 }
 
 void MoveStory::AddTo(NodeAccount* account) const {
   using Kind = shard::Change::Kind;
   if (question_.about_moving && last_kind_ != Kind::kDrop) {
     account->context.push_back(
-        {last_.at, last_.node, "The move gets no further.",
+        {last_.at, last_.node, "The move makes no further progress.",
          last_kind_ == Kind::kGrant
-             ? absl::StrCat("Group ", frozen_.group.value(),
-                            ", the old owner, never gets the command to delete "
-                            "its copy.")
+             ? absl::StrCat(
+                   "Group ", frozen_.group.value(),
+                   ", the old owner, never receives the command to delete "
+                   "its copy.")
          : last_kind_ == Kind::kFreeze
-             ? "The old owner has stopped, and the new one never takes over."
+             ? "The old owner has stopped serving, and the new one never takes "
+               "over."
              : absl::StrCat("Group ", last_.group.value(),
                             " has copied records, but never takes over.")});
   }

@@ -32,20 +32,22 @@ struct RaftMessageText {
                         m.granted ? "granted" : "refused");
   }
   std::string operator()(const raft::Append& m) const {
-    return absl::StrCat("AppendEntries of ", m.entries.size(), " after ",
-                        Place(m.prev), ", commit ", m.commit.value());
+    return absl::StrCat("AppendEntries with ", m.entries.size(),
+                        m.entries.size() == 1 ? " entry" : " entries",
+                        " after ", Place(m.prev), ", commit ",
+                        m.commit.value());
   }
   std::string operator()(const raft::AppendReply& m) const {
-    return m.ok
-               ? absl::StrCat("entries accepted up to ", m.match.value())
-               : absl::StrCat("entries after ", m.rejected.value(), " refused");
+    return m.ok ? absl::StrCat("entries accepted up to ", m.match.value())
+                : absl::StrCat("entries after ", m.rejected.value(),
+                               " rejected");
   }
   std::string operator()(const raft::SnapshotChunk& m) const {
     return absl::StrCat("snapshot as of ", Place(m.at), ", from byte ",
-                        m.offset, m.last ? ", last part" : "");
+                        m.offset, m.last ? ", last chunk" : "");
   }
   std::string operator()(const raft::SnapshotReply& m) const {
-    return m.installed ? "snapshot installed" : "snapshot part received";
+    return m.installed ? "snapshot installed" : "snapshot chunk received";
   }
   std::string operator()(const raft::TimeoutNow&) const { return "TimeoutNow"; }
   std::string operator()(const raft::Pardon&) const { return "may vote again"; }
@@ -103,7 +105,7 @@ void RaftStory::OnSent(Nanos now, const MessageSent& message) {
          absl::StrCat(from, " votes for ", to, " in term ",
                       decoded.term.value(), "."),
          absl::StrCat("Its log ends at ", PositionText(log_ends_[message.from]),
-                      ", and that of ", to, " at ",
+                      ", and ", to, "'s log ends at ",
                       PositionText(election.candidate_end), ".")});
   } else if (const auto* append = std::get_if<raft::Append>(&decoded.body)) {
     if (!question_.about_applying || message.to != question_.node ||
@@ -116,7 +118,7 @@ void RaftStory::OnSent(Nanos now, const MessageSent& message) {
         0, message.to,
         absl::StrCat(to, " learns from ", from, " that the commit index is ",
                      append->commit.value(), "."),
-        absl::StrCat("The message shows the log of ", from,
+        absl::StrCat("The message covers the log of ", from,
                      " only up to entry ", checked.value(), ".")};
   }
 }
@@ -165,7 +167,7 @@ void RaftStory::AddTo(NodeAccount* account) const {
   }
   account->observations.push_back(
       {absl::StrCat("The last Raft messages of ", NodeName(question_.node),
-                    ", without repeats"),
+                    " (repeats omitted)"),
        std::move(lines)});
 }
 

@@ -30,8 +30,8 @@ std::vector<NodeStep> StepList::Last(std::size_t most) const {
     for (std::size_t n = 1; n < nodes.size(); ++n) {
       absl::StrAppend(&more,
                       n > 1            ? ", "
-                      : detail.empty() ? "Then also "
-                                       : " Then also ",
+                      : detail.empty() ? "Followed by "
+                                       : " Followed by ",
                       NodeName(nodes[n]), n + 1 == nodes.size() ? "." : "");
     }
     out.push_back({at, nodes[0],

@@ -159,11 +159,12 @@ void TxnStory::AddVotes(const Attempt& attempt, const std::string& name,
   for (const Event& event : attempt.events) {
     const char* const vote = event.yes ? "yes" : "no";
     std::string text;
-    std::string detail = absl::StrCat("On ", NodeName(event.node), ".");
     if (event.kind == StepKind::kPrepare) {
       text = absl::StrCat("votes ", vote, " on ", name);
-      absl::StrAppend(&detail, event.yes ? " It locks " : " It is about ",
-                      absl::StrJoin(event.keys, ", "), ".");
+      if (!event.keys.empty()) {
+        absl::StrAppend(&text, event.yes ? " and locks " : ", which uses ",
+                        absl::StrJoin(event.keys, ", "));
+      }
     } else if (event.kind == StepKind::kVote) {
       text = absl::StrCat("is asked for its vote on ", name, ": ", vote);
     } else if (event.kind == StepKind::kDecide) {
@@ -175,7 +176,8 @@ void TxnStory::AddVotes(const Attempt& attempt, const std::string& name,
     }
     account->steps.push_back(
         {event.at, event.node,
-         absl::StrCat("Group ", event.group.value(), " ", text, "."), detail});
+         absl::StrCat("Group ", event.group.value(), " (", NodeName(event.node),
+                      ") ", text, ".")});
   }
 }
 
@@ -185,14 +187,14 @@ void TxnStory::AddPin(const Attempt& pin, const std::string& name,
     const std::string group = absl::StrCat("Group ", event.group.value());
     const auto add = [&](Slice text) {
       account->steps.push_back(
-          {event.at, event.node, absl::StrCat(group, text, name, "."),
-           absl::StrCat("On ", NodeName(event.node), ", at entry ",
-                        event.entry.value(), ".")});
+          {event.at, event.node,
+           absl::StrCat(group, " (", NodeName(event.node), ")", text, name,
+                        ", at entry ", event.entry.value(), ".")});
     };
     if (event.kind == StepKind::kPrepare && event.yes)
-      add(" stops its writes for ");
+      add(" blocks writes for ");
     if (event.kind != StepKind::kDecide) continue;
-    add(" lets its writes go on, which it had stopped for ");
+    add(" resumes the writes that it had blocked for ");
     const auto read = read_.find({pin.tag, event.group});
     if (read == read_.end() || read->second < event.entry) continue;
     const std::uint64_t entry = read->second.value();
@@ -201,8 +203,8 @@ void TxnStory::AddPin(const Attempt& pin, const std::string& name,
          absl::StrCat(group, " reaches entry ", entry, ", the state that ",
                       name, " reads.")});
     absl::StrAppend(&account->why, account->why.empty() ? "" : " ", group,
-                    " let its writes go on at entry ", event.entry.value(),
-                    ", and ", name, " read it only afterwards, as of entry ",
+                    " resumed writes at entry ", event.entry.value(), ", but ",
+                    name, " read the group only afterwards, as of entry ",
                     entry, ".");
   }
 }
@@ -223,11 +225,11 @@ void TxnStory::AddTo(const reports::History& history,
         reports::DurationText(LockTime(attempt)),
         !attempt.locked_since.empty()
             ? (attempt.taken_over()
-                   ? ", and it was still not decided."
-                   : ", and it was still not decided: no decision of its "
-                     "client arrived, and no leader asked for the votes.")
+                   ? ", and it was still undecided."
+                   : ", and it was still undecided: no decision arrived from "
+                     "its client, and no leader collected the votes.")
         : attempt.taken_over()
-            ? ", until a leader asked for the votes and ended it."
+            ? ", until a leader collected the votes and resolved it."
             : ".");
   }
 }

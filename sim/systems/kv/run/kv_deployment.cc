@@ -440,10 +440,10 @@ bool KvDeployment::AwaitAgreement() {
   result_.still_busy = IsBusy(backlog, now);
   result_.only_work_left = core_->CoreConverged();
   if (loop_.stop() == StopReason::kDeadlock) {
-    result_.stuck_on += ", and no event is left: a deadlock";
+    result_.stuck_on += ", and no events are pending (deadlock)";
   }
   if (DisksWereBusy(backlog, now)) {
-    result_.stuck_on += "; the disks are busy all the time";
+    result_.stuck_on += "; the disks are saturated";
   }
   return false;
 }
@@ -500,12 +500,12 @@ void KvDeployment::FindWhyStuck() {
   waived = core_->WhyNoRecovery();
   if (!waived && TermWasReused()) {
     waived = {Waiver::kSilentLoss,
-              "a term began twice after a disk had lost data unnoticed, so "
-              "replicas cannot tell its old entries from the new ones"};
+              "a term was reused after a disk silently lost data, so replicas "
+              "cannot distinguish its old entries from the new ones"};
   }
   if (!waived && LossBlocksMove()) {
     waived = {Waiver::kSilentLoss,
-              "disks lost data unnoticed, so a group and the directory "
+              "disks silently lost data, so a group and the directory "
               "disagree about who owns a shard, and the group refuses to move "
               "it"};
   }

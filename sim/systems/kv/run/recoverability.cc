@@ -188,7 +188,7 @@ std::optional<Waived> Recoverability::WhyNoAnswer(GroupId id,
   if (auto why = WhyGroupCannotAnswer(*scenario_, group, reads)) return why;
   if (!OnlyCopyIsDamaged()) return std::nullopt;
   return Waive(Waiver::kDamagedDisk,
-               "a fault has corrupted the disk with the only copy");
+               "a fault corrupted the disk that holds the only copy");
 }
 
 }  // namespace wringer::sim

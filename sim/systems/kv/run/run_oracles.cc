@@ -365,22 +365,23 @@ std::string RunOracles::MissingAfterPowerLoss(
   if (log.index > held.base.index) {
     const std::uint64_t place = log.index - held.base.index - 1;
     if (place >= held.entries.size()) {
-      return absl::StrCat("log entry ", log.index.value(), " of ",
-                          held.base.index.value() + held.entries.size());
+      return absl::StrCat("log entry ", log.index.value(),
+                          " is missing (the log ends at entry ",
+                          held.base.index.value() + held.entries.size(), ")");
     }
     for (const LogIndex damaged : held.damaged) {
       if (damaged > log.index) break;
       if (absl::c_binary_search(known, damaged)) continue;
-      return absl::StrCat("log entry ", damaged.value(), " undamaged");
+      return absl::StrCat("log entry ", damaged.value(), " is corrupt");
     }
     if (held.entries[place].term < log.term) {
       return absl::StrCat("log entry ", log.index.value(), " of term ",
-                          log.term.value());
+                          log.term.value(), " is missing");
     }
   }
   if (found->meta.version < meta) {
-    return absl::StrCat("hard state ", meta.value(), ", only ",
-                        found->meta.version.value());
+    return absl::StrCat("hard state ", meta.value(), " is missing (found ",
+                        found->meta.version.value(), ")");
   }
   return "";
 }

@@ -64,7 +64,8 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
 
   // Adds a finding for `audit`, the error of the final scan of a node's data.
   void OnAudit(NodeId node, const absl::Status& audit) {
-    findings_.Add(node, "state", std::string(audit.message()));
+    findings_.Add(node, "state",
+                  "failed the final audit: " + std::string(audit.message()));
   }
 
   bool OwnersMayDisagree() const {

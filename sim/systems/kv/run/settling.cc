@@ -49,7 +49,7 @@ std::string DifferenceText(const Recoverability& core) {
   for (const SimNode* node : core.Core()) {
     if (!node->serving()) {
       return absl::StrCat("replicas differ: ", NodeName(node->id()),
-                          " does not serve");
+                          " is not serving");
     }
     if (most == nullptr || applied(node) > applied(most)) most = node;
     if (least == nullptr || applied(node) < applied(least)) least = node;
@@ -63,17 +63,17 @@ std::string DifferenceText(const Recoverability& core) {
   const bool received = least->Inspect().snapshot_progress > 0;
   return absl::StrCat(
       "replicas differ", received ? " despite a snapshot transfer: " : ": ",
-      NodeName(most->id()), " executed ", applied(most), " log entries, ",
-      NodeName(least->id()), " ", applied(least));
+      NodeName(most->id()), " applied ", applied(most), " log entries, ",
+      NodeName(least->id()), " only ", applied(least));
 }
 
-// "n1 executed 690 of its 880 log entries"; empty if the log of every replica
+// "n1 applied 690 of its 880 log entries"; empty if the log of every replica
 // is executed.
 std::string UnexecutedText(const Recoverability& core) {
   for (const SimNode* node : core.Core()) {
     const replica::ReplicaView view = node->Inspect();
     if (view.applied.index >= view.log_last.index) continue;
-    return absl::StrCat(NodeName(node->id()), " executed ",
+    return absl::StrCat(NodeName(node->id()), " applied ",
                         view.applied.index.value(), " of its ",
                         view.log_last.index.value(), " log entries");
   }
@@ -177,12 +177,12 @@ std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster) {
   };
   if (HasLocks(cluster, core)) add("a transaction holds locks");
   if (!cluster.ShardsRest()) {
-    add("a shard still moves");
+    add("a shard move has not finished");
     return text;
   }
   const std::string full = FullDisksText(core);
   if (!full.empty()) add(full);
-  if (!core.HasLeader()) add("no node leads");
+  if (!core.HasLeader()) add("there is no leader");
   if (!core.CoreAgrees()) {
     const bool has_log = cluster.stores() == nullptr;
     const std::string where = has_log ? DifferenceText(core) : "";
@@ -194,10 +194,10 @@ std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster) {
                      " without a response"));
   }
   if (backlog.finishing) {
-    add("a client still ends a transaction or creates an index");
+    add("a client has not finished a transaction or an index build");
   }
   if (backlog.waiting > kLongQueue) {
-    add(absl::StrCat(backlog.waiting, " messages wait for busy nodes"));
+    add(absl::StrCat(backlog.waiting, " messages are queued at busy nodes"));
   }
   return text;
 }

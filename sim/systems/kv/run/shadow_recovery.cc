@@ -63,7 +63,7 @@ absl::StatusOr<log_store::Recovery> RecoverShadow(
   std::unique_ptr<log_store::LogStore> store =
       log_store::NewLogStore(options, &env);
   absl::StatusOr<log_store::Recovery> recovery =
-      absl::DeadlineExceededError("recovery does not end");
+      absl::DeadlineExceededError("recovery did not finish");
   runtime.Spawn("shadow", [&] {
     recovery = store->Open(&listener);
     world.RequestStop();

@@ -18,26 +18,24 @@ namespace {
 const Table& BalancerTable() {
   using S = shard::BalancerOptions;
   static const Table kTable = InlineTable<S>(
-      "Splits, moves and merges shards, so that the groups are equally "
-      "full and busy.",
-      {Value<FlagCodec, &S::on>("on", "whether it changes shards"),
+      "Splits, moves and merges shards to balance data and load across groups.",
+      {Value<FlagCodec, &S::on>("on", "enable automatic shard balancing"),
        Value<DurationCodec, &S::every>("every",
-                                       "how often it looks at the groups")
+                                       "interval between balancing checks")
            .AtLeast(1),
        Value<DurationCodec, &S::rest>("rest",
                                       "min time between two moves of a shard"),
        Value<SizeCodec, &S::split_above>("split_above",
-                                         "a larger shard is split")
+                                         "size above which a shard is split")
            .AtLeast(1 << 10),
        Value<Count32, &S::hot>(
            "hot",
-           "requests per second by which the load of two groups may "
-           "differ")
+           "max load difference between two groups, in requests per second")
            .AtLeast(1),
        Value<DurationCodec, &S::replace_after>(
            "replace_after",
-           "a node that is silent for this long is replaced by another one in "
-           "all its groups, even if `on` is false; 0s: never",
+           "time after which an unresponsive node is replaced in all its "
+           "groups, even if `on` is false; 0s disables replacement",
            "\"30s\"")});
   return kTable;
 }
@@ -49,17 +47,18 @@ const Table& KvClusterTable() {
       {*ClusterTable().Find("nodes"), *ClusterTable().Find("zones"),
        Value<Count32, &S::own, kAs<KvCluster>, &KvCluster::groups>(
            "groups",
-           "groups of replicas, each with a log and a part of the keys; "
-           "1: every node has all data",
+           "number of replica groups, each with its own log and part of the "
+           "key space; with 1, every node stores all data",
            "6")
            .Between(1, 999),
        Value<Count32, &S::own, kAs<KvCluster>, &KvCluster::copies>(
-           "copies", "replicas of each group, if there are several")
+           "copies",
+           "number of replicas per group, if there are multiple groups")
            .Between(1, 9),
        Value<Count32, &S::own, kAs<KvCluster>, &KvCluster::shards>(
            "shards",
-           "initial number of shards, assigned to the groups round-robin; 0: "
-           "one for each group")
+           "initial number of shards, assigned to the groups round-robin; 0 "
+           "means one per group")
            .Between(0, 100'000),
        Value<ChoiceCodec<shard::Placement>, &S::own, kAs<KvCluster>,
              &KvCluster::placement>("placement",
@@ -67,85 +66,86 @@ const Table& KvClusterTable() {
        SubTable<&S::own, kAs<KvCluster>, &KvCluster::balancer>("balancer",
                                                                BalancerTable),
        Value<ChoiceCodec<ConfigServiceKind>, &S::config_service>(
-           "config_service", "what grants epochs and keeps the in-sync set"),
+           "config_service",
+           "service that grants epochs and stores the in-sync set"),
        Value<Count32, &S::config_nodes>(
-           "config_nodes", "members m1 .. mN of a raft config service")
+           "config_nodes",
+           "number of members of a Raft config service, named m1 to mN")
            .Between(1, 9),
        Value<Count32, &S::own, kAs<KvCluster>, &KvCluster::sessions>(
            "sessions",
-           "client sessions that a replica remembers; the one that was "
-           "unused for longest is evicted")
+           "max number of client sessions per replica; the least recently used "
+           "session is evicted")
            .Between(1, 1'000'000),
        Value<DurationCodec, &S::restart_halted>(
            "restart_halted",
-           "time after which a supervisor restarts a node that halted "
-           "because of its disk; 0s: it stays down until settling"),
+           "delay before a supervisor restarts a node that halted on a disk "
+           "error; with 0s, the node stays down until the settle phase"),
        Value<FlagCodec, &S::own, kAs<KvCluster>, &KvCluster::upgrade>(
            "upgrade",
-           "all nodes begin with the former version of the program, and "
-           "each runs the new one from its next start on"),
+           "simulate a rolling upgrade: each node starts on the previous "
+           "version and switches to the new one when it restarts"),
        Value<DurationCodec, &S::own, kAs<KvCluster>,
              &KvCluster::keep_tombstones>(
            "keep_tombstones",
-           "models with a log: the leader purges tombstones of this age, as "
-           "wringerd does after 10 s; 0s: no purge under load",
+           "age at which the leader purges tombstones in models with a log "
+           "(wringerd uses 10 s); 0s disables purging under load",
            "\"10s\""),
        Value<FlagCodec, &S::own, kAs<KvCluster>, &KvCluster::server_tuning>(
            "server_tuning",
-           "replicas run like those of wringerd: they allow a longer backlog, "
-           "and keep no digest, which safety/state and safety/once need")});
+           "use wringerd's replica settings: a longer backlog and no state "
+           "digest, which the safety/state and safety/once checks require")});
   return kTable;
 }
 
 const Table& DeploymentTable() {
   using S = DeploymentSpec;
   static const Table kTable = Section<S>(
-      "Where the nodes run as real processes, for `wringer deploy`. It "
-      "does not change the simulated run.",
-      {Value<TextCodec, &S::folder>("folder", "n1 .. nN are directories in it",
-                                    "\"/var/lib/wringer/orders\"")
+      "Settings for `wringer deploy`, which runs the nodes as real processes. "
+      "They do not affect the simulation.",
+      {Value<TextCodec, &S::folder>(
+           "folder", "parent directory of the node directories, n1 to nN",
+           "\"/var/lib/wringer/orders\"")
            .Required(),
        Value<TextCodec, &S::clients>(
            "clients",
-           "address of n1 for Redis clients; the port of each further "
-           "node is one higher"),
+           "address on which n1 listens for Redis clients; the other nodes use "
+           "consecutive ports"),
        Value<TextCodec, &S::peers>("peers",
-                                   "address of n1 for the other nodes"),
-       Value<TextCodec, &S::metrics>("metrics",
-                                     "address of n1 for /metrics and /health"),
-       Value<TextCodec, &S::password>("password",
-                                      "of Redis clients; \"\": none"),
+                                   "address on which n1 listens for peers"),
+       Value<TextCodec, &S::metrics>(
+           "metrics", "address on which n1 serves /metrics and /health"),
+       Value<TextCodec, &S::password>(
+           "password",
+           "password for Redis clients; if empty, none is required"),
        Value<TextCodec, &S::users>(
-           "users", "more users, as in node.toml; needs a password",
+           "users", "additional users, as in node.toml; requires `password`",
            "\"ann:read:secret1 bob:write:secret2\""),
        Value<FlagCodec, &S::redirect>(
            "redirect",
-           "nodes send clients to the leader by -MOVED; only for clients in "
+           "redirect clients to the leader with -MOVED; requires clients in "
            "cluster mode"),
        Value<TextCodec, &S::hosts>(
            "hosts",
-           "machines that ssh can reach, the first for n1 and so on; "
-           "the addresses above then have these hosts. \"\": this "
-           "machine",
+           "SSH hosts, one per node in order, which replace the hosts in the "
+           "addresses above; if empty, all nodes run locally",
            "\"10.0.0.1 ann@10.0.0.2 10.0.0.3\""),
        Value<TextCodec, &S::certificates>(
            "certificates",
-           "directory on each of the `hosts` with node.pem, node.key and "
-           "ca.pem; "
-           "\"\": `wringer deploy` makes them if there are hosts"),
-       Value<FlagCodec, &S::systemd>(
-           "systemd",
-           "the nodes are services of systemd, which starts them again "
-           "if they die or the machine restarts"),
-       Value<TextCodec, &S::split_at>("split_at",
-                                      "with several cluster.groups: the "
-                                      "first key of each but the first",
-                                      "\"m t\""),
+           "directory on each host that contains node.pem, node.key and "
+           "ca.pem; if empty and `hosts` is set, `wringer deploy` generates "
+           "them"),
+       Value<FlagCodec, &S::systemd>("systemd",
+                                     "run the nodes as systemd services, which "
+                                     "restart after a crash or reboot"),
+       Value<TextCodec, &S::split_at>(
+           "split_at",
+           "split keys between groups, if cluster.groups is greater than 1",
+           "\"m t\""),
        Value<Count32, &S::format>(
            "format",
-           "the newest format of the log that the nodes may use; 0: all "
-           "that they know. Set the current one before an upgrade to allow a "
-           "rollback")});
+           "max log format version; 0 means the newest supported. Pin the "
+           "current version before an upgrade to allow a rollback")});
   return kTable;
 }
 

@@ -187,7 +187,9 @@ class ExpiryChecker {
     finding.Say("Its get from ", MomentText(read.called.ns), " to ",
                 MomentText(read.returned.ns),
                 expired ? " found the value expired." : " returned the value.");
-    finding.Say("Rule broken: a value expires at its time, on every replica.");
+    finding.Say(
+        "Violated property: a value expires at its expiry time on every "
+        "replica.");
     result_.AddOfMany(std::move(finding));
   }
 
@@ -222,7 +224,7 @@ class ExpiryChecker {
     if (writer.ttl_ns != 0 && !IsWrong(version, early, by, &early_)) return;
     Add({.kind = "early-expiry", .key = version.first}, writer, by,
         absl::StrCat("At ", MomentText(by), " it had expired."),
-        "a value does not expire before its time.");
+        "a value does not expire early.");
   }
 
   // This holds at every read level: a stale replica has a clock, too.
@@ -242,7 +244,7 @@ class ExpiryChecker {
         absl::StrCat("It was written by ", MomentText(written), ". Client ",
                      reader.client, " began at ", MomentText(reader.called.ns),
                      " and read the value", reader.how, "."),
-        "an expired value exists for no command.");
+        "an expired value is not visible to any command.");
   }
 
   void CheckNotRevived(const Read& reader) {
@@ -261,7 +263,7 @@ class ExpiryChecker {
                      finder.client, " found it expired. Client ", reader.client,
                      " began at ", MomentText(reader.called.ns),
                      " and read the value", reader.how, "."),
-        "an expired value does not come back.");
+        "an expired value does not reappear.");
   }
 
   // After the load, the run has waited for all values to expire (ExpiryTimeOf).
@@ -281,7 +283,7 @@ class ExpiryChecker {
     if (shift > 0 && writer.return_ns + shift > run_.load_ended) return;
     Add({.kind = "no-expiry", .key = version.first}, writer, end,
         absl::StrCat("At ", MomentText(end), " the value is still stored."),
-        "a healthy group deletes a value when its time has passed.");
+        "a healthy group deletes expired values.");
   }
 
   void CheckPurged() {
@@ -290,10 +292,10 @@ class ExpiryChecker {
       finding.at_ns = run_.ended - run_.load_began;
       finding.Say("The replicas were allowed to purge ",
                   Counted(Kv(run_).purge.tombstones, "tombstone"), ". At ",
-                  MomentText(finding.at_ns), " that of ", key,
+                  MomentText(finding.at_ns), " the tombstone of ", key,
                   " is still stored.");
       finding.Say(
-          "Rule broken: deleted and expired keys take no space in the end.");
+          "Violated property: deleted and expired keys are eventually purged.");
       result_.AddOfMany(std::move(finding));
     }
   }
@@ -310,7 +312,7 @@ class ExpiryChecker {
     }
     Measure(early_, "up to ", " early");
     Measure(late_, "up to ", " late");
-    Measure(revived_, "came back for up to ", "");
+    Measure(revived_, "reappeared for up to ", "");
     if (!result_.guaranteed) {
       absl::StrAppend(&result_.summary, ": ", ClockFaults());
     } else if (result_.coverage == 0) {
@@ -345,7 +347,7 @@ class ExpiryChecker {
     return absl::StrCat("the clock of ", worst.target,
                         kind == FaultKind::kClockStep    ? " jumped"
                         : kind == FaultKind::kClockDrift ? " drifted"
-                                                         : " stood still");
+                                                         : " was frozen");
   }
 
   void Add(reports::Finding finding, const Transaction& writer, Nanos at,
@@ -361,7 +363,7 @@ class ExpiryChecker {
                                          reports::ShortDuration(writer.ttl_ns),
                 ".");
     finding.Say(seen);
-    finding.Say("Rule broken: ", rule);
+    finding.Say("Violated property: ", rule);
     result_.AddOfMany(std::move(finding));
   }
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "reports/check/lost_acks.h"
 #include "reports/history/describe.h"
+#include "reports/report/from_history.h"
 #include "sim/verdict/losses.h"
 
 namespace wringer::sim {
@@ -39,6 +40,24 @@ std::vector<const LedgerEntry*> TakersOf(const RunResult& result,
   return takers;
 }
 
+// True if the node that acknowledged `write` was the leader, and another node
+// had replaced it by `until`.
+bool LeaderChanged(const History& history, const Operation& write,
+                   Nanos until) {
+  const Slice node = history.name(write.node);
+  std::map<std::uint32_t, bool> replaced;  // by group that the node has led
+  for (const reports::ReportLeader& leader :
+       reports::LeadersOf(history, until)) {
+    if (Slice(leader.node) == node) {
+      if (leader.from_ns <= write.return_ns) replaced[leader.group] = false;
+    } else if (leader.from_ns <= until && replaced.contains(leader.group) &&
+               leader.term > write.place.term) {
+      replaced[leader.group] = true;
+    }
+  }
+  return absl::c_any_of(replaced, [](const auto& one) { return one.second; });
+}
+
 std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
   const History& history = result.history;
   const Operation& write = history.op(finding.victim_op);
@@ -48,23 +67,26 @@ std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
   const std::string version = reports::VersionText(write.op_id);
   const auto takers = TakersOf(result, write, until);
   if (takers.empty()) {
-    return absl::StrCat(version, " was lost: the next leader did not have it.");
+    return absl::StrCat(version, " was lost: ",
+                        !write.place.present() ? "no replica kept it."
+                        : LeaderChanged(history, write, until)
+                            ? "the next leader did not have it."
+                            : "the log continued without it.");
   }
   const LedgerEntry* taker = takers.front();
   if (takers.size() > 1) {
     constexpr std::size_t kNamed = 4;
-    std::string text =
-        absl::StrCat(version, " was lost by the ", FaultText(*taker),
-                     ", or by an earlier fault: ");
+    std::string text = absl::StrCat(
+        version, " was lost in one of these faults: ", FaultText(*taker));
     for (std::size_t i = 1; i < std::min(takers.size(), kNamed); ++i) {
-      absl::StrAppend(&text, i > 1 ? ", " : "", FaultText(*takers[i]));
+      absl::StrAppend(&text, ", ", FaultText(*takers[i]));
     }
     return text + (takers.size() > kNamed ? ", and more." : ".");
   }
   // Use only the text before the first comma: it says what the disk lost.
   const std::string& effect = taker->effect.text;
-  return absl::StrCat(version, " was lost by the ", FaultText(*taker), ": ",
-                      effect.substr(0, effect.find(", ")), ".");
+  return absl::StrCat(version, " was lost in a fault (", FaultText(*taker),
+                      "): ", effect.substr(0, effect.find(", ")), ".");
 }
 
 // True if `op` reads at a level that must see all earlier acknowledged writes.
@@ -99,8 +121,9 @@ reports::Finding LostFinding(const reports::History& history,
                        ? "No replica kept it until a later write replaced it. "
                        : "At the end no replica has that entry: the log "
                          "continued without it. ",
-                   "Perhaps no client has noticed this."),
-      "Rule broken: an acknowledged write stays until it is overwritten."};
+                   "Clients may not have observed the loss."),
+      "Violated property: an acknowledged write persists until it is "
+      "overwritten."};
   return finding;
 }
 
@@ -124,10 +147,10 @@ void AddLost(const reports::History& history,
   check->noticed = std::max(check->noticed, CountNoticed(history, lost));
   check->status = CheckStatus::kViolated;
   check->violations = std::max<std::uint64_t>(check->violations, lost.size());
-  check->summary =
-      absl::StrCat(lost.size(), " of ", check->coverage,
-                   " acknowledged writes, by the ", by_logs ? "logs" : "stores",
-                   "; ", check->noticed, " shown by what clients read");
+  check->summary = absl::StrCat(lost.size(), " of ", check->coverage,
+                                " acknowledged writes, according to the ",
+                                by_logs ? "logs" : "stores", "; ",
+                                check->noticed, " observed by clients");
 }
 
 }  // namespace
@@ -185,7 +208,7 @@ void ExplainByLogs(const RunResult& result,
       reason = absl::StrCat(
           "At the end the replicas have ",
           reports::VersionText(result.history.op(finding.victim_op).op_id),
-          " or a later write. Yet the read returned an older version.");
+          " or a later write, but the read returned an older version.");
     }
   }
 }
@@ -248,7 +271,7 @@ void AddLostByLogs(const reports::History& history,
                check.coverage > 0) {
       check.status = CheckStatus::kHolds;
       check.summary =
-          absl::StrCat(check.coverage, " acknowledged, by the stores");
+          absl::StrCat(check.coverage, " acknowledged, verified in the stores");
     }
   }
 }

@@ -87,7 +87,7 @@ Slice ErrorText(wire::Outcome reason) {
     case wire::Outcome::kUnavailable:
       return "unavailable";
     case wire::Outcome::kUnknown:
-      return "no answer";
+      return "no response";
     case wire::Outcome::kUnsupported:
       return "unsupported";
     case wire::Outcome::kSessionUnknown:

@@ -84,11 +84,10 @@ std::string DescribeTraffic(const std::vector<reports::Message>& messages,
 
 std::string DescribeStorm(const std::vector<reports::Message>& messages,
                           std::uint64_t count) {
-  return absl::StrCat("a storm of ", count,
-                      " messages within one second stopped the run; ",
+  return absl::StrCat(count, " messages within one second stopped the run; ",
                       DescribeTraffic(messages, count),
-                      ". Does a handler pass on what it has already seen, or "
-                      "answer each reply with a new request?");
+                      ". Does a handler forward messages that it has already "
+                      "seen, or send a new request for every response?");
 }
 
 }  // namespace wringer::sim::maelstrom

@@ -142,7 +142,7 @@ absl::StatusOr<reports::Json> ClientProgram::Ask(Fields request) {
     return UnknownEffect("an error in the client");
   }
   if (type != "ok" && type != "fail" && type != "unknown") {
-    return Mistake(absl::StrCat("answered ", line, " with ", *text));
+    return Mistake(absl::StrCat("responded to ", line, " with ", *text));
   }
   const NodeId node = ParseNodeName(TextIn(*answer, "node"));
   if (IsReplica(node) && node.value() <= scenario_.cluster.nodes)
@@ -174,7 +174,7 @@ absl::StatusOr<std::int64_t> ClientProgram::AskForInteger(Fields request) {
 }
 
 absl::Status ClientProgram::WrongValue(Fields request, Slice form) {
-  return Mistake(absl::StrCat("answered \"",
+  return Mistake(absl::StrCat("responded to \"",
                               std::get<Slice>(request.begin()->second),
                               "\" without a \"value\" that is ", form));
 }

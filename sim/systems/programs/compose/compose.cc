@@ -122,7 +122,7 @@ class ComposeConverter {
     for (const std::string& name : source_.all_services) {
       if (services_.Find(name) != nullptr) continue;
       Unsupported(name,
-                  "left out, because its profile is not in COMPOSE_PROFILES");
+                  "skipped, because its profile is not in COMPOSE_PROFILES");
     }
     if (networks_.size() > 1) {
       Unsupported("networks",
@@ -194,7 +194,7 @@ class ComposeConverter {
             .value_or(reports::IntegerMember(service, "scale").value_or(1));
     constexpr std::int64_t kMaxReplicas = 16;
     if (replicas < 1)
-      return Unsupported(name, "left out, because it has no replicas");
+      return Unsupported(name, "skipped, because it has no replicas");
     if (replicas > kMaxReplicas) Unsupported(name, "replicas: reduced to 16");
     groups_ += "\n[[guests]]\n";
     AddNames(name, service, std::min(replicas, kMaxReplicas));
@@ -291,8 +291,9 @@ class ComposeConverter {
     const Slice hostname = TextMember(service, "hostname");
     if (!hostname.empty() && hostname != nodes.front()) {
       Unsupported(
-          name, absl::StrCat("hostname: only an alias; the node calls itself ",
-                             nodes.front()));
+          name, absl::StrCat(
+                    "hostname: imported as an alias; the node's host name is ",
+                    nodes.front()));
     }
   }
 
@@ -356,9 +357,10 @@ class ComposeConverter {
         absl::ConsumePrefix(&source, source_.directory + "/");
         mounts.push_back(Unescaped(absl::StrCat(source, ":", target)));
         if (Member(volume, "read_only").boolean) continue;
-        Unsupported(where,
-                    "read-only now; if the service keeps its data there, make "
-                    "it the `volume`");
+        Unsupported(
+            where,
+            "mounted read-only; if the service keeps its data there, make "
+            "it the `volume`");
       } else if (type == "volume" && disk.empty()) {
         disk = std::string(target);
         if (source.empty() || volumes_.emplace(source).second) continue;
@@ -408,9 +410,9 @@ class ComposeConverter {
         absl::StrCat(
             "{ command = ", settings::Quoted(absl::StrJoin(words, " ")), " }"));
     if (check.names.size() > 1) {
-      Unsupported(
-          name,
-          "healthcheck: its intervals and retries; it runs until it passes");
+      Unsupported(name,
+                  "healthcheck: intervals and retries are ignored; the check "
+                  "runs until it passes");
     }
   }
 
@@ -430,7 +432,7 @@ class ComposeConverter {
 absl::StatusOr<ComposeScenario> ConvertCompose(const ComposeSource& source) {
   WR_ASSIGN_OR_RETURN(const Json project, reports::ParseJson(source.json));
   if (Member(project, "services").names.empty()) {
-    return absl::InvalidArgumentError("it has no services");
+    return absl::InvalidArgumentError("no services defined");
   }
   return ComposeConverter(source, project).Convert();
 }

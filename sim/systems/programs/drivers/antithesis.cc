@@ -72,8 +72,7 @@ absl::StatusOr<std::vector<SdkAssertion>> ParseSdkRecord(Slice record) {
   const bool condition = body->Find("condition")->boolean;
   Slice message = reports::TextMember(*body, "message");
   if (message.empty()) message = reports::TextMember(*body, "id");
-  if (message.empty())
-    return absl::InvalidArgumentError("it has no \"message\"");
+  if (message.empty()) return absl::InvalidArgumentError("missing \"message\"");
   const std::string name = reports::PrintableText(message);
   const Slice type = reports::TextMember(*body, "assert_type");
   if (type == "sometimes") {

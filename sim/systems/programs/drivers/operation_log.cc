@@ -42,7 +42,7 @@ const LoggedExchange* FindLoggedExchange(Slice op) {
 
 absl::Status NeedsMember(Slice op, Slice member, Slice form) {
   return absl::InvalidArgumentError(
-      absl::StrCat("\"", op, "\" needs \"", member, "\": ", form));
+      absl::StrCat("\"", op, "\" requires \"", member, "\": ", form));
 }
 
 absl::Status RepeatedValue(const Json& value) {
@@ -192,7 +192,7 @@ absl::StatusOr<std::size_t> OperationLog::InvokeExchange(NodeId client,
   } else if (keys_.try_emplace(form.type, key).first->second != key) {
     return absl::InvalidArgumentError(absl::StrCat(
         "a run can check only one ", reports::DataTypeName(form.type),
-        ", but this line has another \"key\""));
+        ", but this line has a different \"key\""));
   }
   if (!form.argument.empty()) {
     const auto value = reports::IntegerMember(line, "value");
@@ -228,7 +228,7 @@ absl::Status OperationLog::Succeed(const Pending& call, const Json& line) {
     calls_.Read(reports::OpIndex(call.index), kNoNode,
                 RecordedValue(call.key, *value));
   } else {
-    return NeedsMember(call.op, "value", "what was read, or null");
+    return NeedsMember(call.op, "value", "the value that was read, or null");
   }
   return absl::OkStatus();
 }

@@ -47,7 +47,7 @@ void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
         return one.run.empty() && one.image.empty();
       })) {
     return diagnostics->Error(
-        "guests", "no program is named",
+        "guests", "no program specified",
         "add [[guests]] with nodes = [\"n1\"] and run = \"COMMAND\"");
   }
   StringSet named;
@@ -60,18 +60,18 @@ void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
             "choose another name; `aliases` can keep this one for lookups");
       } else if (!named.insert(name).second) {
         diagnostics->Error(
-            path, absl::StrCat("\"", name, "\" is named twice"),
+            path, absl::StrCat("duplicate node name \"", name, "\""),
             "name each node once; `a & exec b` starts two programs");
       }
     }
   }
   const std::vector<std::string> names = HostNames(scenario);
   if (absl::c_linear_search(names, "")) {
-    diagnostics->Error("guests", "the numbers of the nodes have a gap",
-                       "name n1, n2 and so on once each");
+    diagnostics->Error("guests", "node numbers must be consecutive",
+                       "list n1, n2 and so on, each once");
   } else if (!names.empty() &&
              !IsReplica(NodeId(std::uint32_t(names.size())))) {
-    diagnostics->Error("guests", "there are too many nodes", "remove some");
+    diagnostics->Error("guests", "too many nodes", "remove some");
   }
 }
 
@@ -89,13 +89,14 @@ void CheckImages(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
         {"mounts", !group.mounts.empty()}};
     for (const auto& [key, is_set] : keys) {
       if (!is_set || !group.image.empty()) continue;
-      diagnostics->Error(path + key, absl::StrCat("`", key, "` needs an image"),
+      diagnostics->Error(path + key,
+                         absl::StrCat("`", key, "` requires an image"),
                          "add `image`, or use `run` and `folders`");
     }
     if (!group.run.empty() && (group.entrypoint || group.command)) {
       diagnostics->Error(path + "run",
                          "`run` replaces `entrypoint` and `command`",
-                         "remove it, or those two");
+                         "remove `run`, or remove both of the others");
     }
     for (const std::string& mount : group.mounts) {
       const std::size_t colon = mount.rfind(':');
@@ -122,7 +123,7 @@ void CheckSparedKinds(const Scenario& scenario,
       diagnostics->Error(
           absl::StrCat("guests.", i, ".spare_from"),
           absl::StrCat("unknown fault \"", name, "\""),
-          "use the names that `do` takes, such as \"crash\", or \"*\"");
+          "use a name that `do` accepts, such as \"crash\", or \"*\"");
     }
   }
 }
@@ -134,13 +135,13 @@ void CheckOptions(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     const OptionSpec& option = options[i];
     const std::string path = absl::StrCat("options.", i);
     if (!IsIdentifier(option.name) || !names.insert(option.name).second) {
-      diagnostics->Error(
-          path + ".name",
-          absl::StrCat("\"", option.name, "\" cannot name this option"),
-          "use a new name, with letters, digits, '-' and '_'");
+      diagnostics->Error(path + ".name",
+                         absl::StrCat("invalid or duplicate option name \"",
+                                      option.name, "\""),
+                         "use a new name, with letters, digits, '-' and '_'");
     }
     if (option.values.empty()) {
-      diagnostics->Error(path + ".values", "there is nothing to choose from",
+      diagnostics->Error(path + ".values", "this option has no values",
                          "list at least one value");
     }
   }
@@ -152,10 +153,11 @@ void CheckFiles(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   for (std::size_t i = 0; i < files.size(); ++i) {
     const std::string& name = files[i].name;
     if (IsIdentifier(name) && names.insert(name).second) continue;
-    diagnostics->Error(absl::StrCat("files.", i, ".name"),
-                       absl::StrCat("\"", name, "\" cannot name this file"),
-                       "use each name once, with letters, digits, '-', '_' and "
-                       "'.'");
+    diagnostics->Error(
+        absl::StrCat("files.", i, ".name"),
+        absl::StrCat("invalid or duplicate file name \"", name, "\""),
+        "use each name once, with letters, digits, '-', '_' and "
+        "'.'");
   }
 }
 
@@ -169,9 +171,8 @@ void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
             : command.node != "all" && command.node != "any" &&
                   !IsServer(scenario, command.node)) {
       diagnostics->Error(
-          path + ".node",
-          absl::StrCat("no node is known as \"", command.node, "\""),
-          "name a node of [[guests]], \"any\" or \"all\"; \"leader\" needs "
+          path + ".node", absl::StrCat("unknown node \"", command.node, "\""),
+          "use a node from [[guests]], \"any\" or \"all\"; \"leader\" requires "
           "guests.leader_says");
     }
     if (command.run.empty()) {
@@ -181,8 +182,8 @@ void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     if (random ? command.retry : command.every != CommandSpec{}.every) {
       diagnostics->Error(
           path,
-          random ? "a command at random times is not retried"
-                 : "`every` needs at = \"random\"",
+          random ? "`retry` cannot be used with at = \"random\""
+                 : "`every` requires at = \"random\"",
           random ? "remove `retry`" : "change `at`, or remove `every`");
     }
     if (command.copies > 1 && !random &&
@@ -193,13 +194,13 @@ void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     }
     if (random && absl::StrContains(WithOptions(scenario, command.run),
                                     kReportsPlaceholder)) {
-      diagnostics->Error(
-          path + ".run",
-          "a command at random times may fail, so its tests would not count",
-          "change `at`, or print assertions instead");
+      diagnostics->Error(path + ".run",
+                         "a command with at = \"random\" is allowed to fail, "
+                         "so its tests would not count",
+                         "change `at`, or print assertions instead");
     }
     if (command.at.since_load >= scenario.run.length) {
-      diagnostics->Error(path + ".at", "the load has ended by then",
+      diagnostics->Error(path + ".at", "this time is past the end of the load",
                          "raise run.length, or write at = \"end\"");
     }
   }
@@ -213,10 +214,9 @@ void CheckClient(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   const bool sql = client.protocol == "postgres";
   const bool command = client.protocol == "command";
   if (!redis && !sql && !command && client.protocol != "etcd") {
-    return diagnostics->Error(
-        "client.protocol", "the clients need a protocol that Wringer speaks",
-        "use \"redis\", \"etcd\" or \"postgres\"; or \"command\", with a "
-        "client of your own in `run`");
+    return diagnostics->Error("client.protocol", "unsupported client protocol",
+                              "use \"redis\", \"etcd\" or \"postgres\"; or "
+                              "\"command\", with your own client in `run`");
   }
   if (command ? client.run.empty() : client.port == 0) {
     diagnostics->Error(
@@ -236,15 +236,15 @@ void CheckClient(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   for (const auto& [key, is_misplaced] : misplaced) {
     if (!is_misplaced) continue;
     diagnostics->Error(absl::StrCat("client.", key),
-                       absl::StrCat("the protocol \"", client.protocol,
-                                    "\" has no `", key, "`"),
+                       absl::StrCat("protocol \"", client.protocol,
+                                    "\" does not support `", key, "`"),
                        "remove it");
   }
   for (const std::string& name : client.nodes) {
     if (IsServer(scenario, name)) continue;
     diagnostics->Error("client.nodes",
-                       absl::StrCat("no node is known as \"", name, "\""),
-                       "name nodes of [[guests]]");
+                       absl::StrCat("unknown node \"", name, "\""),
+                       "use nodes from [[guests]]");
   }
   for (const GuestSpec& group : Programs(scenario).guests) {
     for (const std::string& name : group.nodes) {
@@ -266,15 +266,16 @@ void CheckLoad(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   const auto& client = Programs(scenario).client;
   if (client.has_value() != (workload.clients > 0)) {
     diagnostics->Error("workload.clients",
-                       client ? "[client] needs at least one client"
-                              : "these clients have no protocol",
+                       client ? "[client] requires at least one client"
+                              : "workload.clients requires a [client] table",
                        "write both [client] and workload.clients, or neither");
   }
   if (!client) return;
   const bool command = client->protocol == "command";
   if (workload.mix.has_transactions() && !command &&
       client->protocol != "postgres") {
-    diagnostics->Error("workload.mix", "this client has no transactions",
+    diagnostics->Error("workload.mix",
+                       "this client does not support transactions",
                        "use get, put and cas");
   }
   const MixSpec& mix = workload.mix;
@@ -289,22 +290,24 @@ void CheckLoad(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     if (!is_missing) continue;
     diagnostics->Error(
         absl::StrCat("workload.mix.", name),
-        absl::StrCat("the protocol \"", client->protocol, "\" has no ", name),
-        "remove it, or write a client of your own with "
+        absl::StrCat("protocol \"", client->protocol,
+                     "\" does not support the ", name, " workload"),
+        "remove it, or write your own client with "
         "protocol = \"command\"");
   }
   if (workload.pinned_clients > 0 && !CanPinClients(scenario)) {
     diagnostics->Error("workload.pinned_clients",
-                       "this client cannot be told which node to use",
+                       "this client cannot be pinned to a node",
                        "pass {servers} to it in client.run");
   }
   const ReadLevelSpec::Kind read = workload.levels.read.kind;
   const bool has_local = command || client->protocol == "etcd";
   if (read != ReadLevelSpec::Kind::kStrong &&
       (read != ReadLevelSpec::Kind::kLocal || !has_local)) {
-    diagnostics->Error(
-        "workload.levels.read", "this client cannot read at that level",
-        "use \"strong\"; etcd and a command also have \"local\"");
+    diagnostics->Error("workload.levels.read",
+                       "this client does not support this read level",
+                       "use \"strong\"; the etcd and command protocols also "
+                       "support \"local\"");
   }
 }
 
@@ -316,10 +319,10 @@ void WarnOfDrivers(const Scenario& scenario, const FaultSpec& fault, Slice path,
     for (const std::string& name : group.nodes) {
       const Target node = Target::Node(NodeNamed(scenario, name));
       if (!absl::c_linear_search(fault.nodes, node)) continue;
-      diagnostics->Warning(
-          path,
-          absl::StrCat("this fault spares ", name, ", which is not a server"),
-          "write role = \"server\" in its [[guests]] group");
+      diagnostics->Warning(path,
+                           absl::StrCat("this fault does not affect ", name,
+                                        ", which is not a server"),
+                           "write role = \"server\" in its [[guests]] group");
     }
   }
 }
@@ -341,14 +344,14 @@ void CheckFaultsOfGuests(const Scenario& scenario,
     if (fault.trigger.kind == FaultTrigger::Kind::kEvent &&
         fault.trigger.event == FaultEvent::kDiskWrite) {
       diagnostics->Error(path + ".when",
-                         "a fault cannot wait for a single write of a program",
+                         "this trigger event is not supported for programs",
                          "use call = \"write\", or the event \"disk-sync\"");
     }
     WarnOfDrivers(scenario, fault, path, diagnostics);
     if (fault.files != FileClass::kAny) {
       diagnostics->Error(path + ".files",
-                         "Wringer does not know what a program's files are for",
-                         "select them with `path` instead");
+                         "`files` is not supported for programs",
+                         "select files with `path` instead");
     }
     for (const auto& [key, file] :
          {std::pair(".when.file", &fault.trigger.file),
@@ -364,10 +367,11 @@ void CheckFaultsOfGuests(const Scenario& scenario,
     for (const auto& site : guest::kSiteCalls) calls.push_back(site.name);
     if (fault.trigger.kind == FaultTrigger::Kind::kCall &&
         !absl::c_linear_search(calls, fault.trigger.text)) {
-      diagnostics->Error(path + ".when.call",
-                         absl::StrCat("a fault cannot wait for the syscall \"",
-                                      fault.trigger.text, "\""),
-                         "use one of " + absl::StrJoin(calls, ", "));
+      diagnostics->Error(
+          path + ".when.call",
+          absl::StrCat("a fault cannot be triggered by the syscall \"",
+                       fault.trigger.text, "\""),
+          "use one of " + absl::StrJoin(calls, ", "));
     }
   }
 }
@@ -383,7 +387,7 @@ Slice WhyNoHostName(Slice name) {
       absl::StartsWith(name, "0x")) {
     return "would be read as an IP address";
   }
-  if (FindName<Role>(name)) return "is a role in faults";
+  if (FindName<Role>(name)) return "is reserved as a fault target";
   if (name == "localhost" || (numbered && (name[0] == 'c' || name[0] == 'm'))) {
     return "is reserved";
   }

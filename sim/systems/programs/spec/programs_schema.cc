@@ -11,7 +11,8 @@
 namespace wringer::settings {
 
 WR_ENUM_NAMES(sim::NodeRole, kDriver, "role",
-              {"server", "runs its program all the time, and faults hit it"},
+              {"server",
+               "runs its program continuously, and is subject to all faults"},
               {"job", "runs its program once at boot, like a migration"},
               {"driver", "runs only [[commands]]"})
 WR_ENUM_NAMES(sim::RestartPolicy, kAlways, "restart policy",
@@ -51,19 +52,19 @@ struct CommandTimeCodec {
 const Table& FileTable() {
   using S = FileSpec;
   static const Table kTable = Section<S>(
-      "A file that all nodes and clients find in /files, read-only.",
-      {Value<TextCodec, &S::name>("name", "its name", "\"server.conf\"")
+      "A read-only file that is available in /files on all nodes and clients.",
+      {Value<TextCodec, &S::name>("name", "file name", "\"server.conf\"")
            .Required(),
-       Value<BlockTextCodec, &S::text>("text", "its contents").Required()});
+       Value<BlockTextCodec, &S::text>("text", "file contents").Required()});
   return kTable;
 }
 
 const Table& OptionTable() {
   using S = OptionSpec;
   static const Table kTable = Section<S>(
-      "A setting of your system that the swarm varies. {NAME} stands for it in "
-      "commands and files.",
-      {Value<TextCodec, &S::name>("name", "its name", "\"snapshot_count\"")
+      "A setting of your system that the swarm varies. {NAME} expands to its "
+      "value in commands and files.",
+      {Value<TextCodec, &S::name>("name", "option name", "\"snapshot_count\"")
            .Required(),
        Value<StringListCodec, &S::values>(
            "values",
@@ -71,7 +72,9 @@ const Table& OptionTable() {
            "[\"10000\", \"10\"]")
            .Required(),
        Value<Maybe<TextCodec>, &S::value>(
-           "value", "fixes the choice; a capsule has the swarm's here",
+           "value",
+           "use this value instead of choosing one; a capsule records the "
+           "swarm's choice here",
            "\"10\"")});
   return kTable;
 }
@@ -82,12 +85,12 @@ const Table& ReadyTable() {
       "When a node counts as ready. Each `[[guests]]` group starts once all "
       "earlier groups are ready, and the load once all groups are.",
       {Value<Count32, &S::port>(
-           "port", "it listens on this TCP port; 0: not needed", "2379")
+           "port", "TCP port that the node must listen on; 0: none", "2379")
            .Between(0, 65535),
-       Value<TextCodec, &S::says>("says", "it has printed this text",
+       Value<TextCodec, &S::says>("says", "text that the node must print",
                                   "\"ready to accept\""),
        Value<OptionalTextCodec, &S::command>(
-           "command", "this health check exits with code 0 on the node",
+           "command", "health check that must exit with code 0 on the node",
            "\"pg_isready -h {ip}\"")});
   return kTable;
 }
@@ -96,17 +99,16 @@ const Table& GuestTable() {
   using S = GuestSpec;
   static const Table kTable = Section<S>(
       "Nodes that run the same command.",
-      {Value<TextListCodec, &S::nodes>(
-           "nodes", "their host names, such as db or n1", "[\"n1\", \"n2\"]")
+      {Value<TextListCodec, &S::nodes>("nodes", "host names, such as db or n1",
+                                       "[\"n1\", \"n2\"]")
            .Required(),
        Value<TextListCodec, &S::aliases>(
            "aliases", "additional host names that resolve to these nodes",
            "[\"postgres\"]"),
        Value<Maybe<ChoiceCodec<NodeRole>>, &S::role>(
            "role",
-           "only network faults hit jobs and drivers; unset: a server if it "
-           "has a program, "
-           "otherwise a driver",
+           "role of the nodes (default: server if they have a program, "
+           "otherwise driver). Jobs and drivers get only network faults",
            "\"driver\""),
        Value<ChoiceCodec<RestartPolicy>, &S::restart>(
            "restart", "when the program is restarted after it exits",
@@ -114,12 +116,11 @@ const Table& GuestTable() {
        Value<OptionalTextCodec, &S::image>(
            "image",
            "root file system: a `docker save` archive, an OCI layout or a "
-           "directory, "
-           "as PATH or "
-           "PATH:TAG; unset: this machine's files",
+           "directory, as PATH or PATH:TAG; unset: the host's files",
            "\"images/postgres.tar\""),
        Value<OptionalTextCodec, &S::image_digest>(
-           "image_digest", "written by the tool; `replay` compares it",
+           "image_digest",
+           "digest of the image; written by Wringer and checked by `replay`",
            "\"sha256:...\""),
        Value<Maybe<StringListCodec>, &S::entrypoint>(
            "entrypoint", "replaces the image's ENTRYPOINT, and drops its CMD",
@@ -133,7 +134,8 @@ const Table& GuestTable() {
            "workdir", "replaces the image's WORKDIR", "\"/app\""),
        Value<OptionalTextCodec, &S::volume>(
            "volume",
-           "where the disk is in the image; unset: its only VOLUME, or /data",
+           "mount point of the node's disk; unset: the image's only VOLUME, or "
+           "/data",
            "\"/var/lib/redis\""),
        Value<StringListCodec, &S::mounts>(
            "mounts",
@@ -142,21 +144,22 @@ const Table& GuestTable() {
        Value<BlockTextCodec, &S::setup>(
            "setup", "shell command that prepares an empty disk"),
        Value<BlockTextCodec, &S::run>("run",
-                                      "shell command at every start; it "
+                                      "shell command to run at every start; "
                                       "replaces an image's ENTRYPOINT and CMD"),
-       Value<StringListCodec, &S::environment>("environment", "NAME=value",
-                                               "[\"LANG=C\"]"),
+       Value<StringListCodec, &S::environment>(
+           "environment", "environment variables, as NAME=value",
+           "[\"LANG=C\"]"),
        Value<StringListCodec, &S::folders>(
            "folders",
            "additional host directories to mount read-only; {here} is "
            "/project",
            "[\"{here}/build\"]"),
        Value<TextCodec, &S::leader_says>(
-           "leader_says", "a node that prints this text has become the leader",
+           "leader_says", "text that a node prints when it becomes the leader",
            "\"became leader\""),
        Value<StringListCodec, &S::spare_from>(
            "spare_from",
-           "kinds of faults that the swarm never aims at these nodes; \"*\": "
+           "fault kinds that the swarm never injects on these nodes; \"*\": "
            "all",
            "[\"power-loss\"]"),
        SubTable<&S::ready>("ready", ReadyTable)});
@@ -166,59 +169,68 @@ const Table& GuestTable() {
 const Table& CommandTable() {
   using S = CommandSpec;
   static const Table kTable = Section<S>(
-      "A step of a test driver or of an operator. It must succeed, unless its "
-      "time is random.",
-      {Value<TextCodec, &S::name>("name", "for reports", "\"add n4\"")
+      "A command that a test driver or an operator runs. It must succeed, "
+      "unless `at` is \"random\".",
+      {Value<TextCodec, &S::name>("name", "name shown in reports", "\"add n4\"")
            .Required(),
        Value<CommandTimeCodec, &S::at>(
            "at",
-           "before the load, at a time of it, repeatedly at random times of "
-           "it, or after the final reads",
+           "when to run: a time since the start of the load; \"start\": before "
+           "the load; \"random\": repeatedly during the load; \"end\": after "
+           "the final reads",
            "\"5s\"")
            .Required(),
-       Value<DurationCodec, &S::every>("every", "at random times: the mean gap")
+       Value<DurationCodec, &S::every>(
+           "every", "mean interval between runs, for at = \"random\"")
            .AtLeast(kMillisecond),
        Value<TextCodec, &S::node>(
-           "node", "where: a node, \"leader\", \"any\" or \"all\"", "\"n1\"")
+           "node", "where to run: a node name, \"leader\", \"any\" or \"all\"",
+           "\"n1\"")
            .Required(),
        Value<BlockTextCodec, &S::run>(
-           "run", "shell command; each test in {reports}/*.xml is a property"),
+           "run",
+           "shell command; each test in {reports}/*.xml is checked as a "
+           "property"),
        Value<Count32, &S::copies>(
            "copies",
-           "during the load: how many run at once; {copy} counts from 1", "4")
+           "number of concurrent copies, during the load only; {copy} is the "
+           "copy's number, starting at 1",
+           "4")
            .Between(1, 64),
        Value<Maybe<DurationCodec>, &S::timeout>(
            "timeout",
-           "it is killed after this time, retries included; unset: it must end "
-           "within 60s, which for the load count from the end of the faults",
+           "kill the command after this time, including retries; unset: it "
+           "must finish within 60s (for commands during the load, 60s after "
+           "the faults end)",
            "\"5min\"")
            .AtLeast(kMillisecond),
        Value<FlagCodec, &S::retry>(
-           "retry", "repeat it every second until its exit code is 0")});
+           "retry", "retry every second until the command exits with code 0")});
   return kTable;
 }
 
 const Table& ClientTable() {
   using S = GuestClientSpec;
   static const Table kTable = Section<S>(
-      "How the clients reach the programs. Without this table there are none.",
+      "How clients connect to the programs. Without this table, the run has no "
+      "clients.",
       {Value<TextCodec, &S::protocol>("protocol",
                                       "redis, etcd, postgres or command")
            .Required(),
        Value<TextListCodec, &S::nodes>(
            "nodes", "the nodes that clients connect to; empty: all",
            "[\"n4\", \"n5\"]"),
-       Value<Count32, &S::port>("port", "redis, etcd, postgres: on those nodes",
+       Value<Count32, &S::port>("port", "redis, etcd, postgres: server port",
                                 "6379")
            .Between(0, 65535),
-       Value<TextCodec, &S::password>("password", "redis, postgres"),
+       Value<TextCodec, &S::password>("password", "redis, postgres: password"),
        Value<TextCodec, &S::sentinel>(
-           "sentinel", "redis: ask Sentinels for the primary of this name"),
+           "sentinel", "redis: master name to look up through Sentinel"),
        Value<Count32, &S::wait_for_replicas>(
            "wait_for_replicas",
            "redis: number of replicas that must acknowledge each write (WAIT)"),
-       Value<TextCodec, &S::user>("user", "postgres"),
-       Value<TextCodec, &S::database>("database", "postgres"),
+       Value<TextCodec, &S::user>("user", "postgres: user name"),
+       Value<TextCodec, &S::database>("database", "postgres: database name"),
        Value<BlockTextCodec, &S::run>("run",
                                       "command: shell command that reads "
                                       "operations and writes their results",
@@ -232,21 +244,23 @@ const Table& ClientTable() {
 const Table& BundleTable() {
   using S = BundleSpec;
   static const Table kTable = Section<S>(
-      "Written by the tool. The guests see the files of a bundle instead of "
-      "this "
-      "machine's.",
-      {Value<TextCodec, &S::here>("here", "where the bundle was made")
+      "Written by Wringer. Guests see the bundle's files instead of the "
+      "host's.",
+      {Value<TextCodec, &S::here>("here",
+                                  "directory in which the bundle was created")
            .Required(),
-       Value<TextCodec, &S::directory>("directory", "where it is unpacked")});
+       Value<TextCodec, &S::directory>(
+           "directory", "directory in which the bundle is unpacked")});
   return kTable;
 }
 
 const Table& GuestLimitsTable() {
   static const Table kTable = [] {
     Table table = RunTable().Find("limits")->table();
-    table.about =
-        "A run that exceeds a limit is inconclusive. For programs, `wall` is "
-        "20min unless it is written.";
+    table.defaults = []() -> const void* {
+      static const RunLimits kDefaults{.wall = kProgramsWallLimit};
+      return &kDefaults;
+    };
     return table;
   }();
   return kTable;
@@ -259,7 +273,7 @@ const Table& GuestRunTable() {
       if (field.key == "limits") field.table = GuestLimitsTable;
       if (field.key == "settle")
         field.about =
-            "how long the programs may need to recover after the faults";
+            "time allowed for the programs to recover after the faults";
     }
     return table;
   }();
@@ -285,20 +299,21 @@ const Table& ProgramsTable() {
         Value<TextCodec, kOwn, kAs<S>, &S::variant>(
             "variant", "replaces {variant} in commands and directories",
             "\"everysec\""));
-    fields.insert(place("run"),
-                  Value<FlagCodec, kOwn, kAs<S>, &S::sync_before_load>(
-                      "sync_before_load",
-                      "sync all disks before the load starts; false exposes "
-                      "the files of the first start to power losses"));
+    fields.insert(
+        place("run"),
+        Value<FlagCodec, kOwn, kAs<S>, &S::sync_before_load>(
+            "sync_before_load",
+            "sync all disks before the load starts; if false, a power loss can "
+            "also affect files written during the first start"));
     fields.insert(
         place("workload"),
         {Rows<kOwn, kAs<S>, &S::guests>("guests", GuestTable, "the programs"),
          Rows<kOwn, kAs<S>, &S::options>("options", OptionTable,
                                          "settings that the swarm varies"),
-         Rows<kOwn, kAs<S>, &S::files>("files", FileTable, "their files"),
-         Rows<kOwn, kAs<S>, &S::commands>(
-             "commands", CommandTable,
-             "commands of an operator or a test driver"),
+         Rows<kOwn, kAs<S>, &S::files>("files", FileTable,
+                                       "files for the programs"),
+         Rows<kOwn, kAs<S>, &S::commands>("commands", CommandTable,
+                                          "operator and test driver commands"),
          SubTable<kOwn, kAs<S>, &S::client>("client", ClientTable)});
     fields.insert(place("capsule"),
                   {*CommonTable().Find("matrix"),

@@ -13,6 +13,10 @@
 
 namespace wringer::sim {
 
+// The default of run.limits.wall. Programs need more real time than the
+// built-in database.
+constexpr Nanos kProgramsWallLimit = 1200 * kSecond;
+
 struct FileSpec {
   std::string name;
   std::string text;

@@ -166,10 +166,9 @@ TEST(ReplicaOptions, AddressesAreCheckedBeforeTheNodeStarts) {
   file.listen.metrics = "";  // turned off
   EXPECT_TRUE(CheckListening(file).ok());
   file.listen.metrics = "127.0.0.1:99999";
-  EXPECT_EQ(
-      CheckListening(file).message(),
-      "listen.metrics: \"127.0.0.1:99999\" is not an address: the highest "
-      "port is 65535");
+  EXPECT_EQ(CheckListening(file).message(),
+            "listen.metrics: invalid address \"127.0.0.1:99999\": the port "
+            "must be at most 65535");
   file = {};
   file.listen.clients = "0.0.0.0:6379";
   EXPECT_TRUE(absl::StrContains(CheckListening(file).message(), "password"));
@@ -177,7 +176,7 @@ TEST(ReplicaOptions, AddressesAreCheckedBeforeTheNodeStarts) {
   EXPECT_TRUE(CheckListening(file).ok());
   file.members = "n1=127.0.0.1:72915";
   EXPECT_TRUE(absl::StrContains(MembersOf(file, NodeId(1)).status().message(),
-                                "the highest port"));
+                                "must be at most 65535"));
 }
 
 TEST(Export, ARecordReplacesWhatTheKeyHad) {

@@ -172,7 +172,7 @@ TEST(Run, ClientsLearnTheOutcomeOfEachCommand) {
   client.connection.Feed(Repeat({"INCR", "n"}, 2) + Encode({"PING"}));
   client.cluster.Step(Fate::kUnknown);
   const std::string unknown =
-      "-UNKNOWN it may have taken effect: no answer for 3 s\r\n";
+      "-UNKNOWN it may have taken effect: no response for 3 s\r\n";
   EXPECT_EQ(client.replies, unknown + unknown + "+PONG\r\n");
   client.replies.clear();
   client.connection.Feed(Encode({"MULTI"}) + Repeat({"INCR", "n"}, 2) +
@@ -383,7 +383,7 @@ TEST(Request, PartsOfValuesAndHowTheyAreStored) {
   EXPECT_EQ(client.Ask({"OBJECT", "ENCODING", "no"}), "$-1\r\n");
   EXPECT_EQ(client.Ask({"MEMORY", "USAGE", "k"}), ":33\r\n");
   EXPECT_TRUE(absl::StrContains(client.Ask({"OBJECT", "FREQ", "k"}),
-                                "it offers ENCODING"));
+                                "supported: ENCODING"));
   client.Ask({"HSET", "h", "name", "x", "other", "y"});
   EXPECT_EQ(client.Ask({"HSCAN", "h", "0", "NOVALUES"}),
             "-ERR syntax error\r\n");
@@ -496,8 +496,9 @@ TEST(Levels, EachConnectionChoosesItsOwn) {
   client.Ask({"RENAME", "missing", "other"});  // a write reads new data
   EXPECT_EQ(client.cluster.read_level.kind, ReadLevelKind::kStrong);
   // A command that is refused changes nothing.
-  EXPECT_EQ(client.Ask({"LEVELS", "READ", "session", "WRITE", "quorum"}),
-            "-ERR level 'quorum' is not offered; the levels are: k(2) all\r\n");
+  EXPECT_EQ(
+      client.Ask({"LEVELS", "READ", "session", "WRITE", "quorum"}),
+      "-ERR level 'quorum' is not supported; the levels are: k(2) all\r\n");
   client.Ask({"MGET", "a", "b"});
   EXPECT_EQ(client.cluster.read_level.kind, ReadLevelKind::kBounded);
   client.Ask({"READWRITE"});
@@ -820,7 +821,8 @@ TEST(Query, IsAnsweredInItsTurn) {
   EXPECT_TRUE(
       absl::StartsWith(client.Ask({"QUERY", "explain count u*"}), "*3"));
   EXPECT_EQ(client.Ask({"QUERY", "cuont u*"}),
-            "-ERR query: unknown word \"cuont\" at 1: >cuont< u*; did you mean "
+            "-ERR query: unknown keyword \"cuont\" at character 1: >cuont< u*; "
+            "did you mean "
             "\"count\"?\r\n");
 }
 

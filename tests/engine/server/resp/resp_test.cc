@@ -195,7 +195,9 @@ TEST(Commands, EveryCommandIsFoundByItsNameInAnyCase) {
   }
   EXPECT_NE(FindCommand("gEt"), nullptr);
   EXPECT_EQ(FindCommand("lpush"), nullptr);
-  EXPECT_TRUE(absl::StartsWith(WhyNotOffered("LPUSH"), "there are no lists"));
+  EXPECT_TRUE(
+      absl::StartsWith(WhyNotOffered("LPUSH"),
+                       "Wringer has only strings and hashes, not lists"));
   EXPECT_EQ(WhyNotOffered("nonsense"), "");
 }
 

@@ -14,7 +14,7 @@ CheckResult CheckToy(const HistoryIndex& index) {
       finding.kind = "second-value";
       finding.key = key;
       finding.ops = {op};
-      finding.explanation = {"Rule broken: a key keeps its value."};
+      finding.explanation = {"Violated property: a key keeps its value."};
       result.Add(std::move(finding));
     }
   }

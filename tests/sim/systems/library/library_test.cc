@@ -192,7 +192,7 @@ TEST(Library, AClientThatWaitsForeverFailsLiveness) {
       "faults.timeline = [{ id = 'c', at = '100ms', do = 'crash', node = 'n1', "
       "for = '100ms' }]";
   EXPECT_TRUE(Says(Reader("", false).FirstFailure(1, crash),
-                   "liveness/unserved: no read is answered"));
+                   "liveness/unserved: no read succeeded"));
 }
 
 TEST(Library, RefusesWhatOnlyTheDatabaseHas) {
@@ -202,9 +202,9 @@ TEST(Library, RefusesWhatOnlyTheDatabaseHas) {
                        1,
                        "faults.timeline = [{ id = 'm', at = '1s', do = "
                        "'membership', action = 'remove', node = 'n1' }]"),
-                   "a command to Wringer's own database"));
+                   "requires the built-in database"));
   EXPECT_TRUE(Says(Appender(true).FirstFailure(1, "system = 'other'"),
-                   "this program has no system \"other\""));
+                   "unknown system \"other\""));
 }
 
 }  // namespace

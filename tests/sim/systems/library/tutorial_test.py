@@ -51,7 +51,7 @@ class Tutorial(unittest.TestCase):
         self.find_and_follow("two_phase_commit", "safety/always", "aborts")
 
     def test_the_read_that_does_not_write_back(self):
-        self.find_and_follow("register", "safety/", "Rule broken")
+        self.find_and_follow("register", "safety/", "Violated property")
 
     def test_a_setting_changes_only_its_own_value_in_the_swarm(self):
         def dumps(*settings):

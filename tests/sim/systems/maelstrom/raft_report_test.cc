@@ -189,7 +189,7 @@ TEST_F(RaftReport, ReconstructsACorrectRun) {
   Elect("n2", "n3", 2, {1, 2});
   Replicate("n2", "n1", 2, {1, 2}, {2, 2});
   EXPECT_EQ(Broken(), "");
-  EXPECT_PRED2(Mentions, Text(), "no wrong step found");
+  EXPECT_PRED2(Mentions, Text(), "no incorrect step found");
   EXPECT_PRED2(Mentions, Text(), "n1 follower 2 - 2 1-2:t1 3-4:t2");
   EXPECT_PRED2(Mentions, Text(), "n3 follower 2 n2 0 empty");
 }
@@ -256,7 +256,7 @@ TEST_F(RaftReport, ALeaderIgnoresANewerTerm) {
   EXPECT_EQ(Broken(), "");
   now_ += 1'000'000'000;
   Post("n1", "n2", Append(1, {1, 2}, {}));
-  ExpectFirst(kStepDown, "n1", refusal, "told of term 5");
+  ExpectFirst(kStepDown, "n1", refusal, "has seen term 5");
 }
 
 TEST_F(RaftReport, AHeartbeatIsAcceptedWithoutItsPreviousEntry) {
@@ -402,7 +402,7 @@ TEST_F(RaftReport, ALeaderOverwritesItsOwnEntry) {
   StartWithTwoEntries();
   Elect("n1", "n2", 2, {1, 2});
   Post("n1", "n2", Append(2, {1, 1}, {2}));
-  ExpectFirst(kKeepEntries, "n1", {}, "sends entry 2 of term 2, but it must");
+  ExpectFirst(kKeepEntries, "n1", {}, "sends entry 2 of term 2, but it should");
 }
 
 TEST_F(RaftReport, IdsPairResponsesThatAreOutOfOrder) {
@@ -489,12 +489,12 @@ TEST_F(RaftReport, TheDiagramMarksTheCauseAndEndsWithTheViolation) {
   const std::int64_t before = now_;
   const MessageIndex request = Elect("n3", "n2", 2, {1, 1});
   const ReportSequence whole = SequenceOf(history_, nullptr, std::nullopt);
-  EXPECT_EQ(whole.sections.at(0).title, "Raft: the first wrong step");
+  EXPECT_EQ(whole.sections.at(0).title, "Raft: first incorrect step");
   EXPECT_TRUE(whole.rows.at(request).marked);
   EXPECT_TRUE(whole.rows.at(heartbeat).routine);
   EXPECT_FALSE(whole.rows.at(heartbeat).marked);
   EXPECT_EQ(SequenceOf(history_, nullptr, before).sections.at(0).title,
-            "Raft: no wrong step found");
+            "Raft: no incorrect step found");
 }
 
 TEST_F(RaftReport, ALongerLogOfAnOlderTermIsBehind) {
@@ -596,7 +596,7 @@ TEST_F(RaftReport, ExplainsRandomMessages) {
     for (std::int64_t copies = below(3); copies > 0; --copies) Deliver(message);
     if (below(40) == 0) Restart(from);
     if (i % 100 == 99) {
-      EXPECT_PRED2(Mentions, Text(), "Raft: the first wrong step");
+      EXPECT_PRED2(Mentions, Text(), "Raft: first incorrect step");
     }
   }
 }

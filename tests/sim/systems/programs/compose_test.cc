@@ -99,8 +99,8 @@ TEST(Compose, ListsAllThatItLeavesOut) {
   for (const Slice part :
        {"a: cap_add", "a: a_future_key", "a: secrets", "a: ports", "a: restart",
         "a: deploy.resources", "a: networks.ipv4_address", "a: healthcheck",
-        "/two: in memory", "/three: read-only", "/four: not shared",
-        "b: hostname", "c: left out", "one network"}) {
+        "/two: in memory", "/three: mounted read-only", "/four: not shared",
+        "b: hostname", "c: skipped", "one network"}) {
     EXPECT_TRUE(absl::StrContains(all, part)) << part << " in\n" << all;
     EXPECT_TRUE(absl::StrContains(converted.toml, part)) << part;
   }
@@ -136,10 +136,9 @@ TEST(Compose, ListsProfilesPlatformsAndPlaceholders) {
        .all_services = {"a", "test"}});
   EXPECT_EQ(
       converted->unsupported,
-      (Texts{
-          "a: F: Wringer replaces the text {node}",
-          "a: platform: the image must be for linux/amd64",
-          "test: left out, because its profile is not in COMPOSE_PROFILES"}));
+      (Texts{"a: F: Wringer replaces the text {node}",
+             "a: platform: the image must be for linux/amd64",
+             "test: skipped, because its profile is not in COMPOSE_PROFILES"}));
 }
 
 TEST(Compose, RefusesWhatIsNoApplication) {

@@ -174,17 +174,17 @@ TEST_F(Operations, SaysWhatIsWrongWithALine) {
   std::uint64_t source = 0;
   for (const Mistake& mistake : std::vector<Mistake>{
            {R"("op":"push")", "", "unknown \"op\""},
-           {R"("op":"put","value":1)", "", "needs \"key\""},
+           {R"("op":"put","value":1)", "", "requires \"key\""},
            {R"("op":"put","key":"k")", "", "anything but null"},
-           {R"("op":"cas","key":"k","value":1)", "", "needs \"expected\""},
+           {R"("op":"cas","key":"k","value":1)", "", "requires \"expected\""},
            {R"("op":"get","key":7)", "", "a string"},
-           {R"("op":"get","key":"k")", "", "what was read"},
+           {R"("op":"get","key":"k")", "", "the value that was read"},
            {R"("op":"set-add","value":"x")", "", "an integer"},
            {R"("op":"set-read")", R"("value":[1,"2"])", "a list of integers"},
            {R"("op":"set-read","key":"second")", "", "only one set"},
            {R"("op":"counter-read")", R"("value":1.5)", "an integer"},
            {R"("op":"dequeue")", "", "an integer or null"},
-           {R"("op":"acquire","key":"l")", "", "needs \"owner\""},
+           {R"("op":"acquire","key":"l")", "", "requires \"owner\""},
            {R"("op":"acquire","key":"l","owner":1)", "", "true or false"}}) {
     std::string error = Add("invoke", mistake.invocation, ++source);
     if (error.empty()) error = Add("ok", mistake.completion, source);

@@ -121,7 +121,7 @@ TEST(Groups, ContradictionsAreErrors) {
             "has no program"},
            {"run = 'a'\nrestart = 'unless-stopped'", "restart policy"},
            {"image = 'a'\nrun = 'a'\nentrypoint = []", "`run` replaces"},
-           {"run = 'a'\nmounts = ['a:/b']", "needs an image"},
+           {"run = 'a'\nmounts = ['a:/b']", "requires an image"},
            {"image = 'a'\nmounts = [':/b']", "invalid mount"},
            {"image = 'a'\nmounts = ['a:']", "invalid mount"},
            {command("at = 'end'\nrun = 'a'\ncopies = 2"), "one at a time"},

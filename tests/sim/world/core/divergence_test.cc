@@ -86,7 +86,7 @@ TEST(DivergenceTest, PrintsBothSidesAndTheEventsBefore) {
   }
   EXPECT_TRUE(left.full());
   EXPECT_EQ(DivergenceText(CompareWindows(left, right)),
-            "the runs differ first in event 13\n"
+            "the runs first differ at event 13\n"
             "  both   #11  0.000000011 s  -      none 11\n"
             "  both   #12  0.000000012 s  -      none 12\n"
             "  left   #13  0.000000013 s  -      none 13\n"

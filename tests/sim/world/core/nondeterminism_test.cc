@@ -80,7 +80,7 @@ void ExpectLocated(const Chain::Source& left, const Chain::Source& right) {
   ASSERT_FALSE(found.before.empty());
   EXPECT_EQ(found.before.back().number, kPlanted);
   const std::string text = DivergenceText(found);
-  EXPECT_NE(text.find("first in event 1778"), std::string::npos) << text;
+  EXPECT_NE(text.find("first differ at event 1778"), std::string::npos) << text;
   EXPECT_NE(text.find("both   #1777  0.001777000 s"), std::string::npos)
       << text;
 }

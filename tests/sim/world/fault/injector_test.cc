@@ -103,10 +103,11 @@ TEST(Effects, ReadAsAPersonWouldWriteThem) {
   EXPECT_EQ(EffectOf(FaultKind::kBitRot),
             "1 bit flipped in /log/wal-1 at 2714");
   EXPECT_EQ(EffectOf(FaultKind::kBadSector),
-            "a sector cannot be read: /log/wal-1 at 2010");
+            "unreadable sector in /log/wal-1 at 2010");
   EXPECT_EQ(EffectOf(FaultKind::kIgnoredSync), "1 sync ignored");
   EXPECT_EQ(EffectOf(FaultKind::kOldDisk), "1 file rolled back by 10 ms");
-  EXPECT_EQ(EffectOf(FaultKind::kMisdirectedRead), "1 read wrong");
+  EXPECT_EQ(EffectOf(FaultKind::kMisdirectedRead),
+            "1 read returned wrong data");
   EXPECT_EQ(EffectOf(FaultKind::kLostWrite), "1 write lost");
   EXPECT_EQ(EffectOf(FaultKind::kConfig), "epoch 2 to n2");
 }
@@ -148,7 +149,7 @@ TEST(Effects, AnErrorOfCallsThatNobodyMakesIsMasked) {
     cluster.RunTo(kSecond);
     const LedgerEntry entry = driver.Audit().entries().front();
     EXPECT_EQ(entry.verdict(), FaultVerdict::kMasked);
-    EXPECT_EQ(entry.effect.masked, "no such call was made");
+    EXPECT_EQ(entry.effect.masked, "no matching syscall was made");
   }
 }
 
@@ -163,7 +164,7 @@ TEST(Effects, ASlowDiskThatNobodyUsesIsMasked) {
 
 TEST(Effects, CountMessages) {
   // Ten rounds, five links each way; client traffic passes.
-  EXPECT_EQ(EffectOf(FaultKind::kPartition), "100 messages stopped");
+  EXPECT_EQ(EffectOf(FaultKind::kPartition), "100 messages dropped");
   EXPECT_EQ(EffectOf(FaultKind::kLink),
             "40 messages delayed (by 1000 us on average)");
 }

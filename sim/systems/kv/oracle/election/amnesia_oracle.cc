@@ -56,13 +56,15 @@ void AmnesiaOracle::CheckVotes(NodeId node) {
   std::erase_if(it->second, [&](const TermRuns& acknowledged) {
     const LogPosition owed = acknowledged.Common(committed_);
     if (*from < owed) {
-      log_->Add(
-          node, "amnesia",
-          absl::StrCat("votes for any log that reaches ", PositionText(*from),
-                       ", but before it lost its disk it had "
-                       "acknowledged ",
-                       PositionText(owed), ", which is committed"),
-          owed.index);
+      log_->Add(node, "amnesia",
+                absl::StrCat("would vote for any candidate",
+                             from->index == LogIndex()
+                                 ? ""
+                                 : " whose log reaches " + PositionText(*from),
+                             ", but before it lost its disk it had "
+                             "acknowledged ",
+                             PositionText(owed), ", which is committed"),
+                owed.index);
       return true;
     }
     // Stop checking a lost log once the commit index has reached its end.

@@ -88,13 +88,15 @@ void CommitOracle::Check() {
              log.last() >= losses_->Of(nodes_[voter]);
     };
     if (!Majority(*candidate.status, votes)) continue;
-    log_->Add(
-        node, "commit",
-        absl::StrCat("could be elected by ", Names(votes),
-                     " with a log that ends at ", PositionText(log.last()),
-                     " and lacks ", PositionText(committed_), ", which ",
-                     NodeName(committed_by_), " committed"),
-        committed_.index);
+    log_->Add(node, "commit",
+              absl::StrCat("could be elected by ", Names(votes),
+                           log.last().index == LogIndex()
+                               ? ", although its log is empty"
+                               : ", although its log ends at " +
+                                     PositionText(log.last()),
+                           " and lacks ", PositionText(committed_), ", which ",
+                           NodeName(committed_by_), " committed"),
+              committed_.index);
   }
   CheckRivals();
 }
@@ -105,10 +107,11 @@ void CommitOracle::CheckRivals() {
     for (std::size_t j = i + 1; j < nodes_.size(); ++j) {
       const std::optional<Votes> votes = BothWin(i, j);
       if (!votes) continue;
-      log_->Add(nodes_[i], "quorum",
-                absl::StrCat("could be elected by ", Names(In(votes->one)),
-                             " and ", NodeName(nodes_[j]), " by ",
-                             Names(In(votes->other)), ", both in one term"));
+      log_->Add(
+          nodes_[i], "quorum",
+          absl::StrCat("could be elected by ", Names(In(votes->one)),
+                       ", while ", NodeName(nodes_[j]), " could be elected by ",
+                       Names(In(votes->other)), " in the same term"));
     }
   }
 }

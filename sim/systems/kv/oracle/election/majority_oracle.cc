@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 #include "sim/systems/kv/oracle/position_text.h"
 
 namespace wringer::sim {
@@ -63,14 +64,16 @@ void MajorityOracle::Check(NodeId node, const replication::Status& status,
       absl::StrAppend(&holders, holders.empty() ? "" : ", ", NodeName(voter));
     }
   }
-  log_->Add(
-      node, "majority",
-      absl::StrCat(
-          "committed ", PositionText(entry), ", which ",
-          holders.empty() ? "none" : "only " + holders,
-          " ever held durably; the number of voters is ", voters.now.size(),
-          voters.next.empty() ? "" : absl::StrCat(" and ", voters.next.size())),
-      index);
+  log_->Add(node, "majority",
+            absl::StrCat(
+                "committed ", PositionText(entry), ", which ",
+                holders.empty() ? "no voter" : "only " + holders,
+                " ever stored durably (", Counted(voters.now.size(), "voter"),
+                voters.next.empty()
+                    ? ""
+                    : absl::StrCat(", changing to ", voters.next.size()),
+                ")"),
+            index);
 }
 
 void MajorityOracle::CheckWitness(NodeId node, LogPosition entry,
@@ -96,7 +99,7 @@ void MajorityOracle::CheckWitness(NodeId node, LogPosition entry,
       node, "majority",
       absl::StrCat("committed log entry ", entry.index.value(),
                    " with the vote of the witness ", NodeName(witness_),
-                   " although no other voter was late: only ", holders,
+                   " although no other voter was lagging: only ", holders,
                    holders == 1 ? " node has" : " nodes have", " its data"),
       entry.index);
 }

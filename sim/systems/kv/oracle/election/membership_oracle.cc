@@ -24,7 +24,8 @@ std::string NamesOf(const std::vector<NodeId>& nodes) {
 std::string VotersText(const std::vector<NodeId>& now,
                        const std::vector<NodeId>& next) {
   std::string text = NamesOf(now);
-  if (!next.empty()) absl::StrAppend(&text, " and ", NamesOf(next));
+  if (!next.empty())
+    absl::StrAppend(&text, " (changing to ", NamesOf(next), ")");
   return text;
 }
 
@@ -92,7 +93,7 @@ void MembershipOracle::OnDeleted(const replica::ReplicaDeleted& deleted) {
   if (!CountsOn(deleted.node)) return;
   log_->Add(deleted.node, "departure",
             absl::StrCat("deleted its replica of group ", deleted.group.value(),
-                         ", of which it is a voter"),
+                         " while it was still a voter"),
             committed_);
 }
 
@@ -116,7 +117,7 @@ void MembershipOracle::CheckChange(NodeId node,
   if (in_term && uncommitted == 1) return;
   log_->Add(node, "change",
             absl::StrCat(
-                "changed the members at entry ", own.value(),
+                "changed the membership at entry ", own.value(),
                 " before it had committed ",
                 in_term ? "the previous change" : "an entry of its own term"),
             own);
@@ -147,10 +148,10 @@ void MembershipOracle::AfterEvent(NodeId node,
     return;
   }
   log_->Add(node, "voters",
-            absl::StrCat("counts the votes of ",
+            absl::StrCat("uses the voter set ",
                          VotersText(status->voters, status->voters_next),
-                         ", and by its log ",
-                         VotersText(voters.now, voters.next), " vote"),
+                         ", but its log specifies ",
+                         VotersText(voters.now, voters.next)),
             status->last.index);
 }
 

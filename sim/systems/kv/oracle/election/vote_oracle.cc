@@ -38,10 +38,11 @@ void VoteOracle::Note(NodeId node, const replication::Status& status) {
     if (vote.term != status.term || !vote.binding) continue;
     // This is not a new vote: the node has read it from disk at a boot.
     if (vote.candidate == status.voted_for) return;
-    log_->Add(node, "election",
-              absl::StrCat("voted for ", NodeName(status.voted_for),
-                           " in term ", status.term.value(), ", and for ",
-                           NodeName(vote.candidate), " before"));
+    log_->Add(
+        node, "election",
+        absl::StrCat("voted for ", NodeName(status.voted_for), " in term ",
+                     status.term.value(), " after already voting for ",
+                     NodeName(vote.candidate)));
   }
   if (voter.votes.size() == kVotesKept) voter.votes.erase(voter.votes.begin());
   voter.votes.push_back(
@@ -67,10 +68,9 @@ void VoteOracle::CheckElected(NodeId leader,
         *set, [&](NodeId node) { return VotedFor(node, status.term, leader); });
     const std::size_t majority = set->size() / 2 + 1;
     if (static_cast<std::size_t>(votes) >= majority) continue;
-    log_->Add(
-        leader, "election",
-        absl::StrCat("leads term ", status.term.value(), " with ", votes,
-                     " of ", set->size(), " votes that are kept on disk"));
+    log_->Add(leader, "election",
+              absl::StrCat("won term ", status.term.value(), " with only ",
+                           votes, " of ", set->size(), " votes persisted"));
   }
 }
 

@@ -80,9 +80,11 @@ void HintOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
   }
   const std::size_t need = Need(answer);
   if (copies >= need) return;
-  log_->Add(answer.node, "hint",
-            absl::StrCat("acknowledged a write of \"", answer.key, "\" with ",
-                         copies, " durable copies instead of ", need));
+  log_->Add(
+      answer.node, "hint",
+      absl::StrCat("acknowledged a write of \"", answer.key, "\" with ", copies,
+                   copies == 1 ? " durable copy" : " durable copies",
+                   " instead of ", need));
 }
 
 void HintOracle::OnDeath(const DeathNotice& death) {
@@ -109,8 +111,8 @@ void HintOracle::OnServing(const replica::ReplicaView& view) {
     if (now == nullptr && before.tombstone) continue;
     if (now != nullptr && now->version >= before.version) continue;
     log_->Add(view.id, "store",
-              absl::StrCat("came back without the version of \"", key,
-                           "\" that was durable before"));
+              absl::StrCat("restarted without the version of \"", key,
+                           "\" that had been durable"));
     break;
   }
 }

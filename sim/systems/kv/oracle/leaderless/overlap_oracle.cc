@@ -41,7 +41,7 @@ void OverlapOracle::OnStoreChanged(const replica::StoreChanged& change) {
     log_->Add(
         change.node, "store",
         absl::StrCat(removed ? "removed \"" : "stored an older version of \"",
-                     change.key, "\", though its disk had lost nothing"));
+                     change.key, "\", although its disk had lost no data"));
   }
   Note(&copies);
 }
@@ -66,9 +66,9 @@ void OverlapOracle::CheckAge(const replica::StoreChanged& removal,
       forever ? "forever"
               : absl::StrCat("for ", keeps_tombstones_ / kMillisecond, " ms");
   log_->Add(removal.node, "store",
-            absl::StrCat("forgot the deletion of \"", removal.key, "\" after ",
-                         age / kMillisecond, " ms, and must keep it ", must,
-                         ": an older copy may bring the value back"));
+            absl::StrCat("purged the tombstone of \"", removal.key, "\" after ",
+                         age / kMillisecond, " ms, but must keep it ", must,
+                         ": a stale replica may resurrect the value"));
 }
 
 void OverlapOracle::Forget(NodeId node) {
@@ -135,12 +135,19 @@ bool OverlapOracle::JudgeRead(const Answer& read) {
   log_->Checked(Rule::kOverlap);
   const Version met = Least(copies.met, read.called, read.answered);
   if (VersionOf(read.seen) < met) {
+    const std::size_t owners = copies.held.size();
+    const std::string holders =
+        owners == 1 ? "its only owner"
+        : promises_.r <= 1
+            ? absl::StrCat("all ", owners, " owners")
+            : absl::StrCat("at least ",
+                           owners + 1 - std::min(owners, promises_.r),
+                           " of its ", owners, " owners");
     log_->AddAt(
         read.at, read.by, "overlap",
-        absl::StrCat("a read of \"", read.key, "\" returned ",
-                     read.seen == OpId() ? "nothing" : "an old version",
-                     ", though of the ", copies.held.size(), " owners all but ",
-                     promises_.r - 1, " held a newer one"));
+        absl::StrCat("served a read of \"", read.key, "\" with ",
+                     read.seen == OpId() ? "no value" : "a stale version",
+                     ", although ", holders, " held a newer version"));
   }
   return met >= At(copies.acknowledged, read.called);
 }

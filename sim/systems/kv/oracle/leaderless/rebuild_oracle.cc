@@ -57,10 +57,11 @@ void RebuildOracle::OnStoreRead(const replica::StoreRead& read) {
   if (!Rebuilds(read.node, read.key, version)) return;
   log_->Add(
       read.node, "rebuild",
-      absl::StrCat("answers a read of \"", read.key, "\" with ",
-                   read.held == nullptr ? "nothing" : "an older version",
-                   ", though it held a newer one before it lost its disk, and "
-                   "enough other nodes still hold it"));
+      absl::StrCat(
+          "served a read of \"", read.key, "\" with ",
+          read.held == nullptr ? "no value" : "a stale version",
+          ", although it held a newer version before it lost its disk, and "
+          "enough other nodes still hold it"));
 }
 
 }  // namespace wringer::sim

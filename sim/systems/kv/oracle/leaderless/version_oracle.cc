@@ -23,9 +23,9 @@ void VersionOracle::AfterEvent(NodeId node, const replication::Status* status) {
     clock.numbered = status->numbered;
     if (clock.numbered <= clock.known) {
       log_->Add(node, "version",
-                absl::StrCat("gave a write a version ",
+                absl::StrCat("assigned a write a version ",
                              RoundedTime(Nanos(clock.known - clock.numbered)),
-                             " older than one it knew of"));
+                             " older than one it had already seen"));
     }
     clock.heard = std::max(clock.heard, clock.numbered);
   }

@@ -32,8 +32,8 @@ void AdmissionOracle::CheckAdmitted(NodeId backup, Epoch epoch) {
   if (Holds(backup, acknowledged_)) return;
   log_->Add(backup, "admission",
             absl::StrCat("is in sync as of epoch ", epoch.value(),
-                         " and never held ", PositionText(acknowledged_),
-                         " durably, which was acknowledged before"),
+                         " but never persisted ", PositionText(acknowledged_),
+                         ", which was already acknowledged"),
             acknowledged_.index);
 }
 

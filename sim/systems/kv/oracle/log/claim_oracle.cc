@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 
 namespace wringer::sim {
 
@@ -56,8 +57,8 @@ void ClaimOracle::CheckDoubtful() {
     if (copies >= claim.copies) continue;
     log_->Add(claim.node, "claim",
               absl::StrCat("acknowledged log entry ", claim.entry.index.value(),
-                           " as held by ", claim.copies, " replicas, and ",
-                           copies, " ever held it durably"),
+                           " as stored on ", Counted(claim.copies, "replica"),
+                           ", but only ", copies, " ever persisted it"),
               claim.entry.index);
   }
   doubtful_.clear();

@@ -50,12 +50,13 @@ void DecisionOracle::CheckTransaction(const replica::EntryApplied& applied,
       decisions_.try_emplace(step.txn().value(), step.commit);
   if (!is_new) log_->Checked(Rule::kDecision);
   if (is_new || known->second == step.commit) return;
-  log_->Add(applied.node, "decision",
-            absl::StrCat(step.commit ? "committed" : "aborted",
-                         " its part of transaction ", step.txn().value(),
-                         " at ", PositionText(applied.position),
-                         ", and another group did the opposite"),
-            applied.position.index);
+  log_->Add(
+      applied.node, "decision",
+      absl::StrCat(step.commit ? "committed" : "aborted",
+                   " its part of transaction ", step.txn().value(), " at ",
+                   PositionText(applied.position), ", but another group ",
+                   step.commit ? "aborted" : "committed", " it"),
+      applied.position.index);
 }
 
 void DecisionOracle::CheckOnce(const replica::EntryApplied& applied,
@@ -76,12 +77,12 @@ void DecisionOracle::CheckOnce(const replica::EntryApplied& applied,
   const auto [first, is_new] = effects_.try_emplace(command.op.value(), now);
   if (is_new || first->second == now) return;
   const Slice other = first->second.position == now.position
-                          ? "a replica with other data"
+                          ? "a replica with different data"
                           : "another group";
   log_->Add(applied.node, "once",
-            absl::StrCat("executed a write of \"", command.key, "\" at ",
+            absl::StrCat("applied a write of \"", command.key, "\" at ",
                          PositionText(applied.position), ", although ", other,
-                         " had executed it at ",
+                         " had already applied it at ",
                          PositionText(first->second.position)),
             applied.position.index);
 }

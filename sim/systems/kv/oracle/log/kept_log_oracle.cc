@@ -28,7 +28,7 @@ void KeptLogOracle::AfterEvent(NodeId node, const Log& log) {
   log_->Add(node, "kept-log",
             absl::StrCat("dropped its log up to entry ", log.base.value(),
                          " and kept ", log.bytes, " bytes, but keep_log is ",
-                         keep_, " bytes and its disk has space"));
+                         keep_, " bytes and its disk is not full"));
 }
 
 }  // namespace wringer::sim

@@ -46,15 +46,15 @@ void LogOracle::Check(NodeId node, const replication::LogEntry& entry,
     if (seen.term != entry.term) continue;
     if (reused_.contains(entry.term)) return;
     const auto text = [&](Slice what) {
-      return absl::StrCat("took ", PositionText(entry.position()),
-                          " with other ", what, " than ", NodeName(seen.node),
-                          " did");
+      return absl::StrCat("appended ", PositionText(entry.position()), " with ",
+                          what, " than ", NodeName(seen.node));
     };
     if (seen.hash != hash) {
-      log_->Add(node, "log-matching", text("contents"), entry.index);
+      log_->Add(node, "log-matching", text("different contents"), entry.index);
     } else if (seen.before != Term() && before != Term() &&
                seen.before != before) {
-      log_->Add(node, "log-matching", text("history before it"), entry.index);
+      log_->Add(node, "log-matching", text("a different previous term"),
+                entry.index);
     }
     if (seen.before == Term()) seen.before = before;
     seen.shared |= seen.node != node;

@@ -29,10 +29,10 @@ void OnceOracle::OnApplied(const replica::EntryApplied& applied) {
     if (!lineage_->Follows(place, earlier)) continue;
     log_->Add(
         applied.node, "once",
-        absl::StrCat("executed request ", command.seq.value(),
+        absl::StrCat("applied request ", command.seq.value(),
                      " of a client session at ", PositionText(applied.position),
-                     ", although it had changed the data at entry ",
-                     lineage_->IndexOf(earlier), " before"),
+                     ", although it had already taken effect at entry ",
+                     lineage_->IndexOf(earlier)),
         applied.position.index);
   }
   effects.insert(same, {command.seq, place});

@@ -28,17 +28,17 @@ TEST(Risk, UnsyncedWritesMayBeLostWithThePower) {
   Kv(scenario).replication.model = ReplicationModel::kSingle;
   scenario.cluster.nodes = 1;
   EXPECT_EQ(RiskText(RiskOf(scenario)),
-            "may lose acknowledged writes after the loss of a disk");
+            "may lose acknowledged writes after a disk failure");
   Kv(scenario).wal.sync = SyncPolicy::kInterval;
   EXPECT_EQ(
       RiskText(RiskOf(scenario)),
-      "may lose acknowledged writes after a power loss or the loss of a disk");
+      "may lose acknowledged writes after a power loss or a disk failure");
 }
 
 TEST(Risk, SqliteThatDoesNotSyncItsCommits) {
   using storage::sqlite::Synchronous;
   const std::string always =
-      "may return to older data if a disk drops a write without an error";
+      "may revert to older data if a disk silently drops a write";
   const std::string loses =
       "may lose acknowledged writes after a power loss, and " + always;
   Scenario raft;
@@ -67,7 +67,7 @@ TEST(Risk, OneNodeOfRaftIsOneDisk) {
   EXPECT_EQ(RiskText(RiskOf(scenario)), "");
   scenario.cluster.nodes = 1;
   EXPECT_EQ(RiskText(RiskOf(scenario)),
-            "may lose acknowledged writes after the loss of a disk");
+            "may lose acknowledged writes after a disk failure");
 }
 
 TEST(Risk, TransfersThatMayOverwriteEachOther) {
@@ -137,11 +137,12 @@ TEST(Risk, LevelsOfTheClientsCount) {
   EXPECT_EQ(
       RiskText(RiskOf(scenario)),
       "may lose acknowledged writes after any kind of fault, and may stop "
-      "writing while one node is down");
+      "accepting writes while one node is down");
   scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kDefault;
   scenario.workload.levels.read.kind = ReadLevelSpec::Kind::kLocal;
   EXPECT_EQ(RiskText(RiskOf(scenario)),
-            "may return old values even without a fault, and may stop writing "
+            "may return stale values even without a fault, and may stop "
+            "accepting writes "
             "while one node is down");
 }
 
@@ -175,17 +176,18 @@ std::vector<Row> PrimaryBackups() {
         [rule](Scenario* s) { Kv(*s).replication.primary_backup.ack = rule; };
   };
   return {
-      {"sync", ack(AckRule::kSync), "may stop writing while one node is down"},
+      {"sync", ack(AckRule::kSync),
+       "may stop accepting writes while one node is down"},
       {"async", ack(AckRule::kAsync),
        "may lose acknowledged writes after any kind of fault, and may stop "
-       "answering reads while one node is down"},
+       "serving reads while one node is down"},
       {"semi-sync that goes on alone",
        [](Scenario* s) {
          Kv(*s).replication.primary_backup.ack = AckRule::kSemiSync;
          Kv(*s).replication.primary_backup.degrade = DegradeRule::kAsync;
        },
        "may lose acknowledged writes after any kind of fault, and may stop "
-       "answering reads while one node is down"},
+       "serving reads while one node is down"},
       {"semi-sync that goes on alone, and shows writes early",
        [](Scenario* s) {
          Kv(*s).replication.primary_backup.ack = AckRule::kSemiSync;
@@ -193,26 +195,26 @@ std::vector<Row> PrimaryBackups() {
          Kv(*s).replication.primary_backup.visible = Visibility::kBeforeAck;
        },
        "may lose acknowledged writes after any kind of fault, and may stop "
-       "answering reads while one node is down"},
+       "serving reads while one node is down"},
       {"all replicas of a set that may shrink",
        [](Scenario* s) {
          Kv(*s).replication.primary_backup.degrade = DegradeRule::kShrink;
          s->workload.levels.write.kind = WriteLevelSpec::Kind::kAll;
        },
-       "may lose acknowledged writes after the loss of a disk or an operator "
+       "may lose acknowledged writes after a disk failure or an operator "
        "command"},
       {"copies in the page cache",
        [](Scenario* s) {
          Kv(*s).replication.primary_backup.acked_by = AckedBy::kRemoteWrite;
        },
-       "may lose acknowledged writes after a power loss or the loss of a disk, "
-       "and may stop writing while one node is down"},
+       "may lose acknowledged writes after a power loss or a disk failure, "
+       "and may stop accepting writes while one node is down"},
       {"reads at a primary that may be a former one",
        [](Scenario* s) {
          s->workload.levels.read.kind = ReadLevelSpec::Kind::kLeader;
        },
-       "may return old values after a network partition or a wrong clock, and "
-       "may stop writing while one node is down"},
+       "may return stale values after a network partition or clock skew, and "
+       "may stop accepting writes while one node is down"},
   };
 }
 
@@ -260,13 +262,13 @@ TEST(Risk, GrowsForAQuorumThatMayAlreadyLoseWrites) {
   s.workload.mix.del = 1;
   Scenario last = s;
   quorum.versions = VersionScheme::kLww;
-  ExpectWorse(s, "the clocks decide", &last);
+  ExpectWorse(s, "by timestamp", &last);
   quorum.w = 1;
   ExpectWorse(s, "only one node", &last);
   quorum.sloppy = true;
   ExpectWorse(s, "counts hints", &last);
   quorum.hint_ttl = quorum.gc_grace = kSecond;
-  ExpectWorse(s, "drops them after 1s, and forgets deletions after 1s", &last);
+  ExpectWorse(s, "drops them after 1s, and drops tombstones after 1s", &last);
   Kv(s).wal.sync = SyncPolicy::kInterval;
   ExpectWorse(s, "only every 2ms", &last);
   Kv(s).wal.delay = 3 * kMillisecond;
@@ -292,10 +294,10 @@ TEST(Risk, GrowsForAPrimaryThatMayAlreadyLoseWrites) {
   s.workload.levels.write.kind = WriteLevelSpec::Kind::kOs;
   ExpectWorse(s, "before it syncs", &last);
   s.workload.levels.write.kind = WriteLevelSpec::Kind::kMem;
-  ExpectWorse(s, "memory of a process", &last);
+  ExpectWorse(s, "process memory", &last);
   s.workload.mix.lock = 1;
   s.workload.fencing = false;
-  ExpectWorse(s, "former holder", &last);
+  ExpectWorse(s, "previous lock holder", &last);
 }
 
 // A fault in the plan must not change the answer: it is about all faults.

@@ -65,7 +65,7 @@ TEST_F(LogOracleTest, DifferentContentsAreFoundBeforeTheirExecution) {
   Append(kN1, 0, 1, {{1, "a"}});
   Append(kN2, 0, 1, {{1, "b"}});
   EXPECT_EQ(Found(),
-            V{"took entry 1 of term 1 with other contents than n1 did"});
+            V{"appended entry 1 of term 1 with different contents than n1"});
   EXPECT_EQ(log_.findings()[0].rule, "log-matching");
 }
 
@@ -74,7 +74,7 @@ TEST_F(LogOracleTest, ADifferentPreviousEntryIsFound) {
   Append(kN2, 0, 1, {{2, "b"}, {3, "c"}});
   EXPECT_EQ(
       Found(),
-      V{"took entry 2 of term 3 with other history before it than n1 did"});
+      V{"appended entry 2 of term 3 with a different previous term than n1"});
 }
 
 TEST_F(LogOracleTest, AnEntryThatOnlyADeadReplicaHeldIsForgotten) {
@@ -85,7 +85,7 @@ TEST_F(LogOracleTest, AnEntryThatOnlyADeadReplicaHeldIsForgotten) {
   EXPECT_EQ(Found(), V{});
   Append(kN1, 0, 1, {{1, "other"}});
   EXPECT_EQ(Found(),
-            V{"took entry 1 of term 1 with other contents than n1 did"});
+            V{"appended entry 1 of term 1 with different contents than n1"});
 }
 
 TEST_F(LogOracleTest, EntriesBelowASnapshotAreNotCompared) {

@@ -98,7 +98,7 @@ TEST_F(PromiseOracleTest, APromiseBeforeItIsDurableIsFound) {
   EndOfEvent(&oracle);
   ASSERT_EQ(found(), 1u);
   EXPECT_EQ(log_.findings()[0].text,
-            "promised the log up to entry 6 of term 1 while it was durable "
+            "acknowledged the log up to entry 6 of term 1 while it was durable "
             "only up to entry 5 of term 1");
 }
 
@@ -132,9 +132,10 @@ TEST_F(PromiseOracleTest, ComingBackWithLessThanPromisedIsFound) {
   Log(1, 8, 8);
   oracle.OnServing(view_);
   ASSERT_EQ(found(), 1u);
-  EXPECT_EQ(log_.findings()[0].text,
-            "promised the log up to entry 9 of term 1 and came back with entry "
-            "8 of term 1");
+  EXPECT_EQ(
+      log_.findings()[0].text,
+      "acknowledged the log up to entry 9 of term 1 but restarted with entry "
+      "8 of term 1");
 }
 
 TEST_F(PromiseOracleTest, ComingBackWithEverythingIsFine) {
@@ -273,10 +274,10 @@ TEST_F(PromiseOracleTest, WhatWasWrittenOutlivesTheProcess) {
   Log(2, 8, 5);
   oracle.OnServing(view_);
   ASSERT_EQ(found(), 1u);
-  EXPECT_EQ(log_.findings()[0].text,
-            "promised to have written the log up to entry 9 of term 2 and came "
-            "back with "
-            "entry 8 of term 2");
+  EXPECT_EQ(
+      log_.findings()[0].text,
+      "reported the log as written up to entry 9 of term 2 but restarted with "
+      "entry 8 of term 2");
 }
 
 TEST_F(PromiseOracleTest, WhatANewLeaderReplacesNeedNotBeWritten) {
@@ -371,7 +372,7 @@ TEST_F(PromiseOracleTest, DamageDuringABootCountsUntilTheNextOne) {
     oracle.OnDiskDamaged(kN1);
     view_.state = replica::ReplicaState::kServing;
     const std::size_t before = found();
-    missing_ = "log entry 5 undamaged";
+    missing_ = "log entry 5 is corrupt";
     oracle.OnServing(view_);
     Promise(&oracle, 1, 9);
     EndOfEvent(&oracle);
@@ -476,7 +477,7 @@ TEST_F(PromiseOracleTest, PromisesBehindAFailingDiskGetAShadow) {
   }
   EXPECT_EQ(oracle.shadows_checked(), 1u);
   oracle.OnDiskError(kN1, /*read=*/false);
-  missing_ = "log entry 3 of 2";
+  missing_ = "log entry 3 is missing (the log ends at entry 2)";
   Promise(&oracle, 1, 3);
   EndOfEvent(&oracle);
   EXPECT_EQ(oracle.shadows_checked(), 2u);
@@ -513,7 +514,7 @@ TEST_F(PromiseOracleTest, ALogThatWasCutIsRecoveredOnceTheRestIsDurable) {
   for (std::uint64_t i = 1; i <= 3; ++i) append(1, i);
   Log(1, 3, 3);
   heartbeat(1);  // the first promise is checked in any case
-  missing_ = "log entry 1 undamaged";
+  missing_ = "log entry 1 is corrupt";
   heartbeat(1);
   EXPECT_EQ(log_.total(), 0u);
   append(2, 2);

@@ -191,7 +191,7 @@ TEST(ClusterFaults, AForeignDiskNeedsADiskWithAnOwnerAndANodeWithADisk) {
     return RunHealthy({fault}).ledger.entries()[0].effect.masked;
   };
   EXPECT_EQ(masked(OnN2("f", FaultKind::kForeignDisk, 0)),
-            "n2 would find no data of its groups on that disk");
+            "n2 would find no data for its groups on that disk");
   FaultSpec config = Sample(FaultKind::kForeignDisk);
   config.nodes = {Target::Of(Role::kConfig)};
   EXPECT_EQ(masked(config), "m1 has no disk");
@@ -455,7 +455,7 @@ TEST(ClusterFaults, ALostWriteThatALaterOneRepairsHadNoEffect) {
   ExpectHealthy(result);
   const LedgerEntry& entry = result.ledger.entries()[0];
   EXPECT_EQ(entry.verdict(), FaultVerdict::kMasked);
-  EXPECT_EQ(entry.effect.masked, "1 write lost, and replaced by later ones");
+  EXPECT_EQ(entry.effect.masked, "1 write lost, but later overwritten");
 }
 
 // Changes of names fail, or the file system turns read-only. The node then
@@ -646,7 +646,8 @@ TEST(ClusterFaults, AnAcknowledgementBeforeItsSyncIsSeenInTheDurableImage) {
   const RunResult result = MustRun(scenario);
   ASSERT_FALSE(result.findings.empty());
   EXPECT_EQ(result.findings[0].rule, "promise");
-  EXPECT_NE(result.findings[0].text.find("durable image"), std::string::npos);
+  EXPECT_NE(result.findings[0].text.find("would not survive a power loss"),
+            std::string::npos);
 }
 
 // The promise oracle also detects the bug at the next boot after a power loss.
@@ -669,8 +670,8 @@ TEST(ClusterFaults, AnAcknowledgementBeforeItsSyncIsCaught) {
     const RunResult result = MustRun(scenario, options);
     for (const Finding& f : result.findings) {
       texts += f.text + "\n";
-      caught |=
-          f.rule == "promise" && f.text.find("came back") != std::string::npos;
+      caught |= f.rule == "promise" &&
+                f.text.find("but restarted") != std::string::npos;
     }
   }
   EXPECT_TRUE(caught) << texts;

@@ -50,7 +50,7 @@ std::optional<std::string> Written(const Field& field, std::int64_t value) {
     return quoted(Dimension::kDuration);
   }
   if (absl::StartsWith(field.type, "size")) return quoted(Dimension::kSize);
-  if (field.type == "share") return quoted(Dimension::kShare);
+  if (field.type == "percentage") return quoted(Dimension::kShare);
   return std::nullopt;
 }
 

@@ -51,7 +51,7 @@ TEST(RecoverabilityTest, WithoutAnOperatorNobodyLeadsByHand) {
                                  100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
   EXPECT_EQ(result.end, RunEnd::kStuck);
-  EXPECT_NE(WaiverText(result).find("no node leads"), std::string::npos)
+  EXPECT_NE(WaiverText(result).find("there is no primary"), std::string::npos)
       << WaiverText(result);
 }
 

@@ -78,7 +78,8 @@ TEST_F(MembershipOracleTest, AChangeIsInForceWhenItIsAppended) {
 
 TEST_F(MembershipOracleTest, AChangeThatIsIgnoredIsFound) {
   Append(1, 1, two_);
-  EXPECT_EQ(Found(), "counts the votes of n1 n2 n3, and by its log n1 n2 vote");
+  EXPECT_EQ(Found(),
+            "uses the voter set n1 n2 n3, but its log specifies n1 n2");
 }
 
 TEST_F(MembershipOracleTest, AChangeThatOutlivesItsEntryIsFound) {
@@ -86,7 +87,8 @@ TEST_F(MembershipOracleTest, AChangeThatOutlivesItsEntryIsFound) {
   Count(two_);
   EXPECT_EQ(Found(), "");
   held_.TruncateAfter(LogIndex(0));
-  EXPECT_EQ(Found(), "counts the votes of n1 n2, and by its log n1 n2 n3 vote");
+  EXPECT_EQ(Found(),
+            "uses the voter set n1 n2, but its log specifies n1 n2 n3");
 }
 
 TEST_F(MembershipOracleTest, AJointChangeHasBothSets) {
@@ -99,7 +101,8 @@ TEST_F(MembershipOracleTest, BehindASnapshotExecutedChangesCount) {
   Append(1, 1, two_);
   Execute(1, 1);
   held_.DropPrefix({Term(1), LogIndex(5)});
-  EXPECT_EQ(Found(), "counts the votes of n1 n2 n3, and by its log n1 n2 vote");
+  EXPECT_EQ(Found(),
+            "uses the voter set n1 n2 n3, but its log specifies n1 n2");
 }
 
 TEST_F(MembershipOracleTest, ANewLeaderCommitsBeforeItChangesTheMembers) {
@@ -109,9 +112,10 @@ TEST_F(MembershipOracleTest, ANewLeaderCommitsBeforeItChangesTheMembers) {
   status_.commit = LogIndex(1);
   Append(2, 2, two_);
   Count(two_);
-  EXPECT_EQ(Found(),
-            "changed the members at entry 2 before it had committed an entry "
-            "of its own term");
+  EXPECT_EQ(
+      Found(),
+      "changed the membership at entry 2 before it had committed an entry "
+      "of its own term");
 }
 
 TEST_F(MembershipOracleTest, ALeaderMakesOneChangeAtATime) {
@@ -125,7 +129,7 @@ TEST_F(MembershipOracleTest, ALeaderMakesOneChangeAtATime) {
   Append(1, 3, all_);
   Count(all_);
   EXPECT_EQ(Found(),
-            "changed the members at entry 3 before it had committed the "
+            "changed the membership at entry 3 before it had committed the "
             "previous change");
 }
 

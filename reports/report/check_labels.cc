@@ -1,0 +1,81 @@
+#include "reports/report/check_labels.h"
+
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+
+namespace wringer::reports {
+namespace {
+
+struct KnownCheckLabels {
+  Slice check;     // its name, or else its id
+  Slice property;  // empty if the name is neutral
+  Slice violated;
+};
+
+// The first match counts, so names come before ids.
+constexpr KnownCheckLabels kKnownCheckLabels[] = {
+    {"deleted keys are purged", "tombstone purging", "deleted keys not purged"},
+    {"availability", "", "availability too low"},
+    {"echo", "", "wrong echo"},
+    {"final sets", "", "wrong final set"},
+    {"final sums", "", "wrong final sum"},
+    {"logs and offsets", "", "inconsistent log"},
+    {"unique ids", "ID uniqueness", "duplicate ID"},
+    {"linearizable set", "set linearizability", "set not linearizable"},
+
+    {"linearizable", "linearizability", "not linearizable"},
+    {"lost-acks", "durability", "acknowledged writes lost"},
+    {"phantoms", "data integrity", "phantom values"},
+    {"convergence", "convergence", "replicas differ"},
+    {"at-most-once", "", "request applied twice"},
+    {"scans", "scan consistency", "inconsistent scan"},
+    {"staleness", "", "bounded staleness exceeded"},
+    {"sums", "total balance", "total balance changed"},
+    {"fencing", "lock fencing", "write by a stale lock holder"},
+    {"expiry", "expiry", "incorrect expiry"}};
+
+// The checks of collections find several kinds of violation.
+constexpr Slice kCollections[] = {"bank", "counter", "queue", "set"};
+constexpr std::pair<Slice, Slice> kCollectionFailures[] = {
+    {"changed-sum", "total balance changed"},
+    {"dirty-read", "refused element returned"},
+    {"duplicate-apply", "element dequeued twice"},
+    {"lost-ack", "element lost"},
+    {"lost-balance", "account without a balance"},
+    {"missing-account", "missing account"},
+    {"negative-balance", "negative balance"},
+    {"phantom", "phantom element"},
+    {"stale-read", "stale read"},
+    {"unexpected-account", "unexpected account"},
+    {"wrong-sum", "impossible counter value"}};
+
+}  // namespace
+
+CheckLabels CheckLabelsOf(const CheckResult& check) {
+  const std::string& name = check.name;
+  if (!check.findings.empty() && check.findings[0].kind == "late-convergence") {
+    return {"convergence", name, "did not converge in time"};
+  }
+  if (!check.findings.empty() &&
+      absl::c_linear_search(kCollections, Slice(name))) {
+    for (const auto& [kind, failure] : kCollectionFailures) {
+      if (kind != Slice(check.findings[0].kind)) continue;
+      return {name, name, std::string(failure)};
+    }
+  }
+  for (const auto& [known, property, violated] : kKnownCheckLabels) {
+    if (known != Slice(name) && known != Slice(check.id)) continue;
+    return {property.empty() ? name : std::string(property), name,
+            std::string(violated)};
+  }
+  if (check.is_limit) return {name, name, absl::StrCat(name, " too high")};
+  if (name.starts_with("fresh reads")) return {name, name, "stale reads"};
+  if (name.ends_with("serializable")) {
+    return {name, name, absl::StrCat("not ", name)};
+  }
+  return {name, name, absl::StrCat(name, " violated")};
+}
+
+}  // namespace wringer::reports
