@@ -170,7 +170,7 @@ class DeployTest(RealTest):
             self.assertEqual(self.ask(name, "GET", "k"), "v")
         code, status = cluster.deploy("status", check=False)
         self.assertEqual(code, 1)
-        self.assertIn("tolerates no further failures", status)
+        self.assertIn("tolerates no further failure", status)
 
         # A node whose directory is lost gets its data from the others.
         shutil.rmtree(f"{cluster.folder}/{leader}")
@@ -341,7 +341,7 @@ class DeployTest(RealTest):
         self.begin_and_kill("replace", "n2")
         self.assertEqual(self.ask("n1", "SET", "k", "v"), "OK")
         text = cluster.deploy("status", check=False)[1]
-        self.assertIn("2 of 3 nodes serving\n  ! group 2 tolerates no further failures", text)
+        self.assertIn("2 of 3 nodes serving\n  ! group 2 tolerates no further failure", text)
         self.assertRegex(text, "to continue: .* deploy replace .* n2")
         self.assertIn("voters: n1 n3 n4\n", cluster.deploy("replace", "n2")[1])
 
@@ -444,7 +444,7 @@ class DeployTest(RealTest):
             shutil.rmtree(f"{cluster.folder}/{name}")
         code, text = cluster.deploy("rescue", check=False)
         self.assertNotEqual(code, 0)
-        self.assertIn("no node has data", text)
+        self.assertIn("no node has readable data", text)
 
     def test_a_restored_folder_does_no_harm(self):
         cluster = self.cluster

@@ -383,7 +383,7 @@ class Cases(house.InScratch):
     def test_a_measure_without_values_rules_out_no_design(self):
         _, data = compare(self.tiny, "--seeds", "1", "--best", "scan_p99",
                           "--axis", "storage.engine=btree,lsm")
-        self.assertRegex(data["head"], "^No run has a value")
+        self.assertRegex(data["head"], "^No run produced the metrics")
 
     def test_a_late_failover_with_drifting_clocks_makes_no_design_dead(self):
         _, data = compare(

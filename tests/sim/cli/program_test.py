@@ -657,7 +657,7 @@ while True:
     def test_extra_tests_are_judged_like_the_first_run(self):
         recover = ("test -e db || exec test ! -s $WRINGER_ACKS; " + PYTHON +
                    self.write("save.py", SYNC_A_PART))
-        for how, code, said in (("append", 4, "not traced: .* during recovery"),
+        for how, code, said in (("append", 4, r"not traced: .*\(during recovery"),
                                 ("dsync", 0, "succeeded in these")):
             with self.subTest(how):
                 done, text = self.check("truncate -s 16K new; mv new db; sync",

@@ -85,7 +85,7 @@ class Replay(Cli):
         self.assertIn("and the final digest", done.stdout)
         self.assertIn("same verdict: safety/", done.stdout)
 
-    def test_another_chain_is_three_and_says_from_where(self):
+    def test_digest_mismatch_exits_3_and_reports_first_divergence(self):
         capsule = self.capsule()
         with open(capsule, encoding="utf-8") as file:
             text = file.read()
@@ -101,7 +101,7 @@ class Replay(Cli):
         self.assertIn(f"equal up to event {after:,}, different by event "
                       f"{last:,}", done.stdout)
         self.assertIn(f"last match   #{after}  ", done.stdout)
-        self.assertIn("the capsule is from a different program", done.stdout)
+        self.assertIn("the capsule is from a different build", done.stdout)
         forced = self.wringer("replay", capsule, "--force")
         self.assertEqual(forced.returncode, 1, forced.stdout)
 
@@ -249,7 +249,7 @@ workload.script = [
 ]
 """)
         done = self.wringer("explain", self.path("g.toml"))
-        self.assertRegex(done.stdout, r"n2 .*promises (entry 5|it)")
+        self.assertRegex(done.stdout, r"n2 .*acknowledges (entry 5|it)")
 
     def test_it_stops_at_the_limit_of_real_time(self):
         done = self.wringer("explain", ASYNC, "--set", "run.length=1h",

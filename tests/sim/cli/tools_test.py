@@ -346,7 +346,7 @@ class Bisect(History):
         self.assert_names(6, done)
         # The output names the revision, the remaining steps and the violation.
         for words in ("revisions left to test", " change 6\n",
-                      "fails: safety/lost-ack", "holds"):
+                      "fails: safety/lost-ack", "passes"):
             self.assertIn(words, done.stderr)
 
     def test_as_json(self):
