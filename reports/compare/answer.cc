@@ -242,6 +242,11 @@ void NoteOutages(const Comparison& comparison,
                "The load ended during a write outage, so the outage may be "
                "longer than measured",
                "Increase run.length to see whether it ends.", notes);
+  NoteRunsWith(comparison, &ComparedRun::reads_blocked,
+               "Clients issued no reads while they waited for writes, so read "
+               "availability may be overstated",
+               "Use an open-loop workload.pace and more clients to measure it.",
+               notes);
 }
 
 // True if `axis` had no effect: cells that differ only in this axis had equal

@@ -54,6 +54,9 @@ struct ComparedRun {
   bool client_decides = false;
   // True if the load ended during a write outage, so its length is unknown.
   bool ends_in_outage = false;
+  // True if no read was issued during most of the longest write outage, because
+  // all clients were waiting. The figures for reads then omit that time.
+  bool reads_blocked = false;
   std::uint64_t kinds_fired = 0;  // one bit for each kind of fault that fired
   std::uint64_t kinds_at_leader = 0;  // those of them that hit a leader
 };

@@ -30,10 +30,10 @@ using reports::kNoValue;
 using reports::Measure;
 
 // How many numbers EncodeComparedRun writes before the texts: seed, digest,
-// four fault fields, four flags, the lengths of the first two texts,
+// five fault fields, four flags, the lengths of the first two texts,
 // guarantees and measures.
 constexpr std::size_t kNumbers =
-    12 + reports::kGuaranteeCount + reports::kMeasureCount;
+    13 + reports::kGuaranteeCount + reports::kMeasureCount;
 
 GuaranteeState StateOf(reports::CheckStatus status) {
   switch (status) {
@@ -245,6 +245,23 @@ bool ClientDecides(const RunResult& result, const reports::Interval& outage,
   });
 }
 
+// True if the workload has reads, but none was pending for half of `outage`.
+bool BlocksReads(const RunResult& result, const reports::Interval& outage) {
+  // A shorter wait is normal latency.
+  if (outage.length() < 100 * kMillisecond) return false;
+  bool has_reads = false;
+  Nanos covered_to = outage.from_ns;
+  Nanos longest_gap = 0;
+  for (const reports::Operation& op : result.history.ops()) {  // by call_ns
+    if (!reports::IsRead(op) || op.call_ns >= outage.to_ns) continue;
+    has_reads = true;
+    longest_gap = std::max(longest_gap, op.call_ns - covered_to);
+    covered_to = std::max(covered_to, std::min(op.return_ns, outage.to_ns));
+  }
+  longest_gap = std::max(longest_gap, outage.to_ns - covered_to);
+  return has_reads && longest_gap > outage.length() / 2;
+}
+
 // The longest wait of `service`, without the part before `from_ns`.
 reports::Interval LongestWaitAfter(const reports::Service& service,
                                    Nanos from_ns) {
@@ -283,6 +300,7 @@ void MeasureStreams(const Streams& streams, const RunResult& result,
     outage = wait.length();
     if (!stream.reads) {
       run->client_decides = ClientDecides(result, wait, timeout);
+      run->reads_blocked = BlocksReads(result, wait);
     }
   }
 }
@@ -302,6 +320,7 @@ void MeasureOutages(const Scenario& scenario, const RunResult& result,
     run->values[std::size_t(outage)] = whole.values[std::size_t(outage)];
   }
   run->client_decides = whole.client_decides;
+  run->reads_blocked = whole.reads_blocked;
   run->ends_in_outage = whole.ends_in_outage;
 }
 
@@ -338,12 +357,13 @@ ComparedRun MeasureDesign(const Scenario& scenario, std::uint64_t seed,
 }
 
 std::string EncodeComparedRun(const ComparedRun& run) {
-  std::string text = absl::StrCat(
-      run.seed, " ", run.digest, " ", run.faults_planned, " ",
-      run.faults_effective, " ", run.faults_hash, " ",
-      run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0, " ",
-      run.unmeasured ? 1 : 0, " ", run.dead.size(), " ", run.unmet.size(), " ",
-      run.kinds_fired, " ", run.kinds_at_leader);
+  std::string text =
+      absl::StrCat(run.seed, " ", run.digest, " ", run.faults_planned, " ",
+                   run.faults_effective, " ", run.faults_hash, " ",
+                   run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0,
+                   " ", run.reads_blocked ? 1 : 0, " ", run.unmeasured ? 1 : 0,
+                   " ", run.dead.size(), " ", run.unmet.size(), " ",
+                   run.kinds_fired, " ", run.kinds_at_leader);
   for (const GuaranteeState state : run.guarantees) {
     absl::StrAppend(&text, " ", static_cast<int>(state));
   }
@@ -361,15 +381,17 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   ComparedRun run;
   std::uint64_t client_decides = 0;
   std::uint64_t ends_in_outage = 0;
+  std::uint64_t reads_blocked = 0;
   std::uint64_t unmeasured = 0;
   std::uint64_t dead_bytes = 0;
   std::uint64_t unmet_bytes = 0;
   std::uint64_t* const head[] = {&run.seed,           &run.digest,
                                  &run.faults_planned, &run.faults_effective,
                                  &run.faults_hash,    &client_decides,
-                                 &ends_in_outage,     &unmeasured,
-                                 &dead_bytes,         &unmet_bytes,
-                                 &run.kinds_fired,    &run.kinds_at_leader};
+                                 &ends_in_outage,     &reads_blocked,
+                                 &unmeasured,         &dead_bytes,
+                                 &unmet_bytes,        &run.kinds_fired,
+                                 &run.kinds_at_leader};
   std::size_t at = 0;
   for (std::uint64_t* number : head) {
     if (!absl::SimpleAtoi(words[at++], number)) return damaged;
@@ -387,10 +409,12 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   }
   const std::string& texts = words[at];
   if (dead_bytes > texts.size() || unmet_bytes > texts.size() - dead_bytes ||
-      client_decides > 1 || ends_in_outage > 1 || unmeasured > 1)
+      client_decides > 1 || ends_in_outage > 1 || reads_blocked > 1 ||
+      unmeasured > 1)
     return damaged;
   run.client_decides = client_decides == 1;
   run.ends_in_outage = ends_in_outage == 1;
+  run.reads_blocked = reads_blocked == 1;
   run.unmeasured = unmeasured == 1;
   run.dead = texts.substr(0, dead_bytes);
   run.unmet = texts.substr(dead_bytes, unmet_bytes);

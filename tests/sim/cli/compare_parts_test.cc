@@ -117,6 +117,7 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
       run.unmet = defect + dead;
       run.client_decides = !dead.empty();
       run.ends_in_outage = !defect.empty();
+      run.reads_blocked = dead != defect;
       run.unmeasured = dead == defect;
       const auto back = sim::DecodeComparedRun(sim::EncodeComparedRun(run));
       ASSERT_TRUE(back.ok()) << back.status();
@@ -127,6 +128,7 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
       EXPECT_EQ(back->unmet, run.unmet);
       EXPECT_EQ(back->client_decides, run.client_decides);
       EXPECT_EQ(back->ends_in_outage, run.ends_in_outage);
+      EXPECT_EQ(back->reads_blocked, run.reads_blocked);
       EXPECT_EQ(back->unmeasured, run.unmeasured);
       EXPECT_EQ(back->values, run.values);
       EXPECT_EQ(back->guarantees, run.guarantees);

@@ -51,6 +51,12 @@ workload.pace = "closed 20ms"
         return ('faults.timeline = [{ id = "f", at = "500ms", do = "crash", '
                 f'node = "{node}", for = "{length}" }}]')
 
+    def test_reads_that_were_never_issued_get_a_note(self):
+        lines = ['replication.primary_backup.ack = "sync"', self.crash("n2", "400ms")]
+        axis = "--axis", "storage.engine=memory"
+        self.assertIn("read availability may be overstated", self.answer(lines, *axis))
+        self.assertNotIn("read availability may be overstated", self.answer(lines[:1], *axis))
+
     def test_a_fault_that_is_longer_than_the_load_waives_no_outage(self):
         self.assertIn("No design meets",
                       self.answer([self.crash("n3", "1h")], *self.ACK, seconds=10))
