@@ -17,11 +17,12 @@ constexpr bool kWorst = true;
 constexpr bool kMedian = false;
 
 // Values for MeasureInfo::blur, in per mille. Two results that differ by no
-// more than this count as equal, because the simulator is not exact. Three real
-// nodes had 6 % more throughput than the simulator predicted, and twice the
-// 99th percentile latency (tests/bench/README.md, Servers). Most of this error
-// is the same for all designs. Counts are exact, but depend a little on timing,
-// because timing determines the batch sizes.
+// more than this count as equal, because the simulator is not exact. The
+// throughput of three real nodes differed from the prediction by 6 to 19 %, and
+// their 99th percentile latency was up to three times as high (see
+// scripts/benchmarks/bench-servers). Most of this error is the same for all
+// designs. Counts are exact, but depend a little on timing, because timing
+// determines the batch sizes.
 constexpr std::int64_t kModel = 100;
 constexpr std::int64_t kTail = 250;
 constexpr std::int64_t kCounted = 30;

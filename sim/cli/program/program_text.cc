@@ -348,7 +348,10 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
     lines.emplace_back("when", absl::StrCat("after the ", finding.when));
   }
   if (!finding.needs_power_loss) {
-    lines.emplace_back("lost", "nothing; kill -9 at this point is enough");
+    lines.emplace_back("lost",
+                       finding.during.empty()
+                           ? "nothing; kill -9 at this point is enough"
+                           : "nothing; this happens without a power loss");
   }
   for (const std::string& lost : finding.lost) lines.emplace_back("lost", lost);
   for (const std::string& kept : finding.kept) lines.emplace_back("kept", kept);

@@ -217,7 +217,7 @@ class Programs(house.InScratch):
         self.assert_only_blind(done, text)
 
     def test_with_this_sync_nothing_is_lost(self):
-        done, text = self.check_save("folder")
+        done, text = self.check_save("directory")
         self.assertEqual(done.returncode, 0, text)
         self.assertIn("no acknowledged write was lost", done.stdout)
 
@@ -386,6 +386,13 @@ class Programs(house.InScratch):
         self.assertIn("if only sync number 1 fails (fsync of state)",
                       done.stdout)
         self.assertIn("written, but the sync failed", done.stdout)
+
+    def test_a_failure_on_a_full_disk_is_not_blamed_on_a_kill(self):
+        done, text = self.check("echo new > t; sync t; mv t f; sync .", "test -s f",
+                                "--also", "full", setup="echo old > f")
+        self.assertEqual(done.returncode, 1, text)
+        self.assertIn("this happens without a power loss", text)
+        self.assertNotIn("kill -9", text)
 
     def test_files_elsewhere_are_mentioned(self):
         elsewhere = self.path("elsewhere")

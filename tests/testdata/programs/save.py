@@ -1,9 +1,9 @@
 """Saves a counter four times, more or less safely.
 
-Usage: save.py setup|rewrite|rename|sync|folder
+Usage: save.py setup|rewrite|rename|sync|directory
 
 rewrite: truncates the file. rename: writes a new file and renames it, without a
-sync. sync: with fsync of the file. folder: also with fsync of the folder.
+sync. sync: with fsync of the file. directory: also with fsync of the directory.
 """
 import json
 import os
@@ -15,10 +15,10 @@ def acknowledge(line):
         acks.write(line + "\n")
 
 
-def sync_folder():
-    folder = os.open(".", os.O_RDONLY)
-    os.fsync(folder)
-    os.close(folder)
+def sync_directory():
+    directory = os.open(".", os.O_RDONLY)
+    os.fsync(directory)
+    os.close(directory)
 
 
 def save(state, how):
@@ -32,12 +32,12 @@ def save(state, how):
             file.flush()
             os.fsync(file.fileno())
     os.rename("state.new", "state.json")
-    if how == "folder":
-        sync_folder()
+    if how == "directory":
+        sync_directory()
 
 
 if sys.argv[1] == "setup":
-    save({"n": 0}, "folder")
+    save({"n": 0}, "directory")
 else:
     for n in range(1, 5):
         save({"n": n, "padding": "x" * 9000}, sys.argv[1])
