@@ -1,4 +1,4 @@
-"""scripts/benchmarks/bug-benchmark and scripts/benchmarks/bug-hunt, with a stand-in for Wringer and releases that count as fetched."""
+"""bug-benchmark, bug-hunt and fetch-release of scripts/benchmarks, with a stand-in for Wringer and releases that count as fetched."""
 import json
 import os
 import pathlib
@@ -62,6 +62,21 @@ class Scripts(unittest.TestCase):
     def test_names_a_release_that_cannot_be_fetched(self):
         (self.directory / "consul-1.7.3" / "fetched").unlink()
         self.assertIn("not run: micromamba is not installed", self.call(0, "bug-benchmark", {}, "consul", path="/nowhere"))
+
+    def test_fetch_release_prints_only_the_prefix(self):
+        def fetch(release):
+            return subprocess.run([sys.executable, ROOT / "scripts/benchmarks/fetch-release", "--directory", self.directory, release],
+                                  env=dict(os.environ, PATH="/nowhere"), capture_output=True, text=True, check=False)
+
+        done = fetch("consul-1.7.3")
+        self.assertEqual((done.returncode, done.stdout), (0, f"{self.directory.resolve()}/consul-1.7.3\n"))
+        (self.directory / "consul-1.7.3" / "fetched").unlink()
+        done = fetch("consul-1.7.3")
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertIn("cannot download consul-1.7.3: micromamba is not installed", done.stderr)
+        done = fetch("consul-0")
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("nats-2.15.1", done.stderr)
 
     def test_the_hunt_counts_failures_by_bucket(self):
         failures = {"redis-8.8.0": {2: ["liveness/halt", "crash"], 9: ["liveness/halt", "crash"]}}
