@@ -179,14 +179,14 @@ const char* ResultName(ReportFault::Result result) {
   return "idle";
 }
 
-// Names the first safety rules that a passing run violated; "" if none.
+// Names the first safety violations of a passing run; "" if none.
 std::string AllowedViolationsText(const RunReport& run) {
   constexpr std::size_t kMaxNames = 2;
   std::vector<std::string> ids;
   for (const ReportRule& rule : run.rules) {
-    if (rule.status == "violated" && rule.id.starts_with("safety/") &&
-        !absl::c_linear_search(ids, rule.id)) {
-      ids.push_back(rule.id);
+    if (rule.violation.starts_with("safety/") &&
+        !absl::c_linear_search(ids, rule.violation)) {
+      ids.push_back(rule.violation);
     }
   }
   std::string text;

@@ -52,6 +52,9 @@ struct ReportRule {
   std::string id;      // "liveness/unserved"
   std::string status;  // held, violated, untested or undecided
   std::string waiver;  // may be empty
+  // If violated: the name of its first violation, as `expect.violation` takes
+  // it.
+  std::string violation{};
 };
 
 struct Violation {

@@ -15,6 +15,8 @@ using reports::Json;
 using reports::JsonWriter;
 
 constexpr char kRecordFormat[] = "wringer-record-1";
+// The "verdict" of a record whose run shows its expected violation.
+constexpr char kExpectedViolation[] = "expected-violation";
 constexpr char kCrcField[] = ",\"crc\":\"";
 // The end of a line: kCrcField, 8 hex digits, a quote and a brace.
 constexpr std::size_t kCrcTail = sizeof(kCrcField) - 1 + 8 + 2;
@@ -143,6 +145,7 @@ class Reader {
 };
 
 bool FindVerdict(Slice name, RunVerdict* verdict) {
+  if (name == kExpectedViolation) name = RunVerdictName(RunVerdict::kPassed);
   for (const RunVerdict v :
        {RunVerdict::kPassed, RunVerdict::kFailed, RunVerdict::kInconclusive}) {
     if (RunVerdictName(v) != name) continue;
@@ -183,7 +186,8 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Object().Field("format", kRecordFormat);
   json.Field("scenario", r.scenario).Field("identity", r.identity);
   json.Field("seed", SeedName(r.seed)).Field("build", r.build);
-  json.Field("verdict", RunVerdictName(r.verdict));
+  json.Field("verdict", r.expected.empty() ? RunVerdictName(r.verdict)
+                                           : Slice(kExpectedViolation));
   json.Field("violation", r.violation);
   if (!r.expected.empty()) json.Field("expected", r.expected);
   if (!r.also.empty()) json.Field("also", r.also);

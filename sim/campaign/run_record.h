@@ -70,7 +70,8 @@ struct RunRecord {
   RunVerdict verdict = RunVerdict::kPassed;
   std::string violation;  // "safety/lost-ack"; empty unless failed
   // The violation that the scenario expects, if the run shows it and no other
-  // violation fails the run. The verdict is then kPassed.
+  // violation fails the run. The verdict is then kPassed, which the JSON
+  // shows as "expected-violation".
   std::string expected;
   // Further violations that fail the run: "ID", and "ID: MESSAGE" for each
   // other crash or assertion.

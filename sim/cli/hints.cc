@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "engine/base/suggest.h"
 #include "sim/cli/terminal.h"
 
@@ -101,6 +102,12 @@ int ComplainOf(const CLI::App& top, const std::vector<std::string>& words,
           absl::StrCat("unknown option \"", word, "\" for ", app->get_name()),
           OptionHint(top, *app, word));
     }
+  }
+  const CLI::Option* const verb = app->get_option_no_throw("verb");
+  if (verb != nullptr && verb->get_required() && verb->empty()) {
+    return Complain(absl::StrCat(app->get_name(), " requires a subcommand"),
+                    "one of: " + absl::StrReplaceAll(verb->get_option_text(),
+                                                     {{"|", ", "}}));
   }
   return Complain(error.what(), absl::StrCat("see ", sim::ProgramName(), " ",
                                              app->get_name(), " --help"));

@@ -8,6 +8,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
@@ -444,7 +445,8 @@ absl::StatusOr<StorageCheckResult> CheckStorage(
   const std::vector<std::string> engines = storage::StorageEngineNames();
   if (!absl::c_linear_search(engines, options.engine.engine)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("unknown storage engine \"", options.engine.engine, "\""));
+        absl::StrCat("unknown storage engine \"", options.engine.engine,
+                     "\"; known: ", absl::StrJoin(engines, ", ")));
   }
   return Explorer(options, *std::move(disk), progress).Run();
 }

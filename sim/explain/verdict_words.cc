@@ -80,7 +80,9 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
 // "n2 at 1.2 s: transaction 7", or less if less is known.
 std::string FailureText(const Invariant::Failure& failure) {
   return absl::StrCat(
-      failure.node == kNoNode ? "still false" : NodeName(failure.node),
+      failure.node != kNoNode ? NodeName(failure.node)
+      : failure.title.empty() ? "still false"
+                              : "checked",
       failure.at < 0 ? " before the load" : " at " + ShortDuration(failure.at),
       failure.detail.empty() ? "" : ": ", failure.detail);
 }
@@ -171,6 +173,26 @@ void AddTurnedOff(const Verdict& verdict, std::vector<VerdictLine>* lines) {
   }
 }
 
+// A check that is not guaranteed has no line of its own unless it is violated.
+// For the two main checks of registers, a pass must still say what it omits.
+void AddNotGuaranteed(const Verdict& verdict, std::vector<VerdictLine>* lines) {
+  const RuleResult* const phantoms = verdict.Find(Rule::kPhantoms);
+  if (phantoms == nullptr || !phantoms->tested()) return;  // no registers
+  std::vector<Slice> names;
+  for (const auto& [rule, name] :
+       {std::pair(Rule::kLinearizable, "linearizability"),
+        std::pair(Rule::kLostAcks, "durability")}) {
+    const bool has_line = absl::c_any_of(
+        verdict.checks,
+        [rule](const auto& check) { return check.id == ShortName(rule); });
+    if (!has_line) names.push_back(name);
+  }
+  if (names.empty()) return;
+  lines->push_back({LineSign::kNeutral, absl::StrJoin(names, ", "),
+                    "not guaranteed, so a violation would not fail this run",
+                    ""});
+}
+
 // What went wrong; more specific than the label of the check, if possible.
 std::string FailurePhrase(const reports::CheckResult& check, Slice kind) {
   // By the id of the check, or by the kind of the finding.
@@ -251,6 +273,7 @@ const reports::CheckResult* LossBehind(const Verdict& verdict,
 
 std::vector<VerdictLine> LinesOf(const JudgedRun& run) {
   std::vector<VerdictLine> lines;
+  AddNotGuaranteed(run.verdict, &lines);
   for (const RuleResult& result : run.verdict.rules) {
     if (auto line = LineOf(run, result)) lines.push_back(*std::move(line));
   }

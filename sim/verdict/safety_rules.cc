@@ -433,6 +433,15 @@ std::string ViolationIdOf(const CheckResult& check) {
   return std::string(Info(*FindRule(RuleKind::kChecker, check.id)).id);
 }
 
+std::string FirstViolationId(const Verdict& verdict, const RuleResult& result) {
+  if (result.status != RuleStatus::kViolated) return "";
+  if (!IsOfCheck(result)) return std::string(Info(result.rule).id);
+  const CheckResult& check = verdict.checks[result.evidence];
+  return check.findings.empty()
+             ? ViolationIdOf(check)
+             : absl::StrCat("safety/", check.findings[0].kind);
+}
+
 std::vector<CheckResult> MeasureGuarantees(const Scenario& scenario,
                                            const RunResult& result) {
   Scenario plain = scenario;

@@ -27,6 +27,9 @@ inline bool IsOfCheck(const RuleResult& result) {
 }
 // The violation id for a violated check that has no findings.
 std::string ViolationIdOf(const reports::CheckResult& check);
+// The id of the first violation of a rule, even if it is waived. Empty if the
+// rule is not violated. REQUIRES: `result` is one of verdict.rules.
+std::string FirstViolationId(const Verdict& verdict, const RuleResult& result);
 
 // Runs every checker on every answer, whatever the design guarantees and the
 // levels claim. This decides no verdict; it measures what a design delivers.

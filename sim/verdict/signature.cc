@@ -16,6 +16,7 @@
 #include "engine/base/types.h"
 #include "reports/report/from_history.h"
 #include "sim/harness/system/system.h"
+#include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
 namespace {
@@ -60,7 +61,7 @@ bool FromCheck(const Verdict& verdict, const reports::CheckResult& check) {
   for (const reports::Finding& finding : check.findings) {
     if (absl::StrCat("safety/", finding.kind) == verdict.id()) return true;
   }
-  return absl::StrCat("safety/", check.id) == verdict.id();
+  return ViolationIdOf(check) == verdict.id();
 }
 
 // ---- messages ----
@@ -477,11 +478,15 @@ void Sign(const Scenario& scenario, const RunResult& result, Verdict* verdict) {
     Place(result, finding.node, finding.at, verdict);
     return;
   }
-  for (const reports::CheckResult& check : verdict->checks) {
-    if (check.status != reports::CheckStatus::kViolated) continue;
-    if (!FromCheck(*verdict, check)) continue;
-    verdict->rule = absl::StrCat("check ", check.id);
-    return;
+  // Several checks may find the violation. Prefer one that fails the run.
+  for (const bool guaranteed : {true, false}) {
+    for (const reports::CheckResult& check : verdict->checks) {
+      if (check.status != reports::CheckStatus::kViolated) continue;
+      if (check.guaranteed != guaranteed || !FromCheck(*verdict, check))
+        continue;
+      verdict->rule = absl::StrCat("check ", check.id);
+      return;
+    }
   }
   verdict->rule = id;
 }

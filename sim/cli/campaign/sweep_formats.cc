@@ -166,14 +166,8 @@ reports::JUnitCase SelfTestCase(const sim::SweepOutcome& o) {
   reports::JUnitCase c;
   c.name = "self-test";
   c.group = "wringer";
-  for (const std::string& kind : o.without_effect) {
-    absl::StrAppend(&c.failure_text, kind, " fired and never had an effect\n");
-  }
-  for (const std::string& mark : o.marks_missed) {
-    absl::StrAppend(&c.failure_text, mark, " was never reached\n");
-  }
-  for (const std::string& fault : o.never_fired) {
-    absl::StrAppend(&c.failure_text, fault, " never fired\n");
+  for (const std::string& problem : SelfTestFailures(o)) {
+    absl::StrAppend(&c.failure_text, problem, "\n");
   }
   for (const std::string& name : o.unstable) {
     absl::StrAppend(&c.failure_text, name, " is not deterministic\n");
@@ -242,6 +236,9 @@ std::string SweepMarkdown(const sim::SweepOutcome& o) {
       absl::StrCat("### wringer sweep: ", SweepVerdict(o), "\n\n",
                    sim::Plural(t.runs, "run"), ", ", SweepCounts(o), "; ",
                    SweepSpeed(o), "; build ", sim::Build().commit, "\n");
+  for (const std::string& problem : SelfTestFailures(o)) {
+    absl::StrAppend(&text, "\nFailed: ", sim::Prose(problem), "\n");
+  }
   for (const std::string& gap : NotTested(o)) {
     absl::StrAppend(&text, "\nNot tested: ", gap, "\n");
   }

@@ -148,14 +148,8 @@ std::string SelfTest(const sim::SweepOutcome& o) {
   for (const std::string& gap : NotTested(o)) {
     lines.push_back(absl::StrCat("Not tested: ", gap, "."));
   }
-  for (const std::string& kind : o.without_effect) {
-    lines.push_back(absl::StrCat("The fault ", kind, " never had an effect."));
-  }
-  for (const std::string& mark : o.marks_missed) {
-    lines.push_back(absl::StrCat("No run reached ", mark, "."));
-  }
-  for (const std::string& fault : o.never_fired) {
-    lines.push_back(absl::StrCat("Planned, but never fired: ", fault, "."));
+  for (const std::string& problem : SelfTestFailures(o)) {
+    lines.push_back(absl::StrCat("Failed: ", problem, "."));
   }
   for (const std::string& name : o.unstable) {
     lines.push_back(absl::StrCat("Not deterministic: a second run of ", name,

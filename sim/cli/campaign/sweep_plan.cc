@@ -284,7 +284,8 @@ absl::StatusOr<std::uint64_t> SeedOfCommit() {
   const std::string commit = sim::FirstLineOf({"git", "rev-parse", "HEAD"});
   if (commit.empty()) {
     return absl::FailedPreconditionError(
-        "--seeds-from commit: this is not a git checkout");
+        "--seeds-from commit requires a git checkout with a commit; elsewhere, "
+        "use --seeds");
   }
   // Keep 48 bits: the seed is short to print, and a range of seeds that starts
   // here does not overflow 64 bits.

@@ -7,10 +7,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "reports/history/utf8.h"
 #include "reports/report/figures.h"
 #include "sim/cli/campaign/sweep_functions.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/failure.h"
+#include "sim/explain/run_and_judge.h"
 
 namespace wringer::cli {
 namespace {
@@ -137,7 +140,11 @@ std::string ChecksLine(const sim::SweepOutcome& o) {
 
 // The rules that no run has tested.
 std::string UntestedLine(const sim::SweepOutcome& o) {
-  const auto never = o.tally->NeverChecked();
+  std::vector<std::string> never = o.tally->NeverChecked();
+  // SelfTestFailures() lists these.
+  std::erase_if(never, [&](const std::string& name) {
+    return std::ranges::count(o.marks_missed, name) > 0;
+  });
   if (never.empty()) return "";
   return absl::StrCat(" untested ", absl::StrJoin(never, ", "), "\n");
 }
@@ -192,7 +199,7 @@ std::string ResultsLine(const sim::SweepOutcome& o) {
 // Returns one line with the broken rule and what the node to blame was doing.
 // Returns "" if the rule is unknown, for example because the run hung.
 std::string SignatureText(const sim::FailureKind& kind) {
-  if (kind.rule.empty()) return "";
+  if (kind.rule.empty() || kind.violation == sim::kNotSeen) return "";
   std::string text = absl::StrCat("detected by: ", kind.rule);
   if (!kind.role.empty()) absl::StrAppend(&text, "; node role: ", kind.role);
   if (!kind.phase.empty()) absl::StrAppend(&text, "; phase: ", kind.phase);
@@ -214,8 +221,9 @@ std::string KindText(const sim::SweepOutcome& o, const ComparedKind& listed,
       " ", PadRight(sim::KindStatusName(listed.status), 9), kind.violation,
       "   ", style.Paint(Color::kBold, kind.Name()), "   seen ",
       sim::CountText(kind.count), "x\n      ", kind.summary, "\n");
-  if (!kind.rule.empty() && kind.rule != kind.violation) {
-    absl::StrAppend(&text, "      ", SignatureText(kind));
+  const std::string signature = SignatureText(kind);
+  if (!signature.empty() && kind.rule != kind.violation) {
+    absl::StrAppend(&text, "      ", signature);
   }
   for (const std::string& line : BucketTraits(kind)) {
     absl::StrAppend(&text, "      ", line, "\n");
@@ -286,18 +294,8 @@ std::string SelfTestText(const sim::SweepOutcome& o, const Style& style) {
                     gap, "\n");
   }
   const std::string sign = style.Paint(Color::kBad, style.Sign("\u2717", "x"));
-  for (const std::string& kind : o.without_effect) {
-    absl::StrAppend(&text, "  ", sign, " no effect  ", kind, " fired ",
-                    sim::CountText(o.tally->faults.at(kind).fired),
-                    "x and never had an effect\n");
-  }
-  for (const std::string& mark : o.marks_missed) {
-    absl::StrAppend(&text, "  ", sign, " probe    ", mark,
-                    " was expected, but no run reached it\n");
-  }
-  for (const std::string& fault : o.never_fired) {
-    absl::StrAppend(&text, "  ", sign, " fault    ", fault,
-                    " was planned, but never fired\n");
+  for (const std::string& problem : SelfTestFailures(o)) {
+    absl::StrAppend(&text, "  ", sign, " ", problem, "\n");
   }
   for (const std::string& name : o.unstable) {
     absl::StrAppend(&text, "  ", sign, " not deterministic  ", name,
@@ -375,12 +373,36 @@ std::vector<std::string> NotTested(const sim::SweepOutcome& o) {
   return texts;
 }
 
+std::vector<std::string> SelfTestFailures(const sim::SweepOutcome& o) {
+  std::vector<std::string> texts;
+  for (const std::string& kind : o.without_effect) {
+    texts.push_back(absl::StrCat("fault ", kind, " fired ",
+                                 sim::CountText(o.tally->faults.at(kind).fired),
+                                 "x and never had an effect"));
+  }
+  for (Slice mark : o.marks_missed) {
+    texts.push_back(absl::ConsumePrefix(&mark, sim::kSometimesPrefix)
+                        ? absl::StrCat("never true in ",
+                                       sim::Plural(o.tally->runs, "run"), ": ",
+                                       mark)
+                        : absl::StrCat("no run reached the probe ", mark));
+  }
+  for (const std::string& fault : o.never_fired) {
+    texts.push_back(
+        absl::StrCat("fault ", fault, " was planned, but never fired"));
+  }
+  return texts;
+}
+
 std::string SweepSpeed(const sim::SweepOutcome& o) {
   const Tally& t = *o.tally;
   const std::int64_t wall = std::max<std::int64_t>(1, t.real_ns / o.workers);
   const auto simulated = static_cast<std::uint64_t>(t.simulated_ns);
+  const std::uint64_t per_second = Per(t.runs, wall, kSecond);
+  const bool slow = per_second < 10;
   return absl::StrCat(
-      sim::CountText(Per(t.runs, wall, kSecond)), " runs/s, ",
+      sim::CountText(slow ? Per(t.runs, wall, 3600 * kSecond) : per_second),
+      slow ? " runs/h, " : " runs/s, ",
       sim::CountText(Per(t.events, wall, kSecond)), " events/s, ",
       sim::CountText(Per(simulated, wall, 1)), "x real time on ",
       sim::Plural(static_cast<std::size_t>(o.workers), "worker"));
@@ -408,8 +430,13 @@ std::string SweepVerdict(const sim::SweepOutcome& o) {
       }
       return absl::StrCat("FAIL   ", sim::Plural(o.lost.size(), "run"),
                           " lost");
-    case sim::kSelfTestFailed:
-      return "FAIL   self-test: see the ✗ above";
+    case sim::kSelfTestFailed: {
+      const std::vector<std::string> all = SelfTestFailures(o);
+      return absl::StrCat("FAIL   ", all[0],
+                          all.size() > 1
+                              ? absl::StrCat(" (and ", all.size() - 1, " more)")
+                              : "");
+    }
     case sim::kInconclusive:
       if (o.tally->runs == 0) return "FAIL   no runs were executed";
       if (o.unfinished)
@@ -456,17 +483,13 @@ std::string SweepText(const sim::SweepOutcome& o, const Style& style,
   const Color color = code == sim::kHeld           ? Color::kGood
                       : code == sim::kInconclusive ? Color::kWarn
                                                    : Color::kBad;
-  std::string verdict = SweepVerdict(o);
-  if (style.ascii && code == sim::kSelfTestFailed) {
-    verdict = "FAIL   self-test: see the x above";
-  }
-  return absl::StrCat(text, style.Paint(color, verdict), "\n");
+  return absl::StrCat(text, style.Paint(color, SweepVerdict(o)), "\n");
 }
 
 std::vector<std::string> BucketTraits(const sim::FailureKind& kind) {
   std::vector<std::string> lines;
   if (!kind.message.empty() && !kind.rule.ends_with(kind.message)) {
-    lines.push_back("message: " + kind.message);
+    lines.push_back("message pattern: " + kind.message);
   }
   if (!kind.circumstance.empty()) {
     lines.push_back("in all runs: " +

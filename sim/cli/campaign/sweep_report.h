@@ -42,6 +42,10 @@ std::string SweepCounts(const sim::SweepOutcome& outcome);
 // nothing, planted bugs that were never executed, and --set values that the
 // swarm changed.
 std::vector<std::string> NotTested(const sim::SweepOutcome& outcome);
+// Lists the gaps in testing that fail the sweep: faults that never fired or
+// never had an effect, and probes and `sometimes` assertions that no run
+// reached.
+std::vector<std::string> SelfTestFailures(const sim::SweepOutcome& outcome);
 
 // "FAIL   2 failure buckets, 1 new".
 std::string SweepVerdict(const sim::SweepOutcome& outcome);

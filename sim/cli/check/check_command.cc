@@ -259,8 +259,8 @@ int PrintForeign(const CommonOptions& common,
         reports::ForeignTimelineText(history, finding, style);
     if (!lanes.empty()) Out("\n" + lanes);
     if (common.verbose > 0 || findings.size() == 1) continue;
-    Out(absl::StrCat("\n-v and --html explain all ", findings.size(),
-                     " findings.\n"));
+    Out(absl::StrCat("\nThis is the first of ", findings.size(),
+                     " findings. Use -v or --html to see the others.\n"));
     break;
   }
   Out(Ending(overall, results));

@@ -28,7 +28,7 @@ std::string CheckHeadline(const std::vector<CheckResult>& results) {
   for (const CheckResult& result : results) {
     if (!result.guaranteed || result.status != overall) continue;
     if (overall == CheckStatus::kViolated) {
-      return absl::StrCat("The history fails the check “", result.name, "”");
+      return "Check failed: " + reports::CheckLabelsOf(result).violated;
     }
     if (overall == CheckStatus::kInconclusive) {
       return absl::StrCat("The check “", result.name, "” is inconclusive");

@@ -65,13 +65,16 @@ std::string MethodText(const RunResult& result, const Incident& incident,
                        const Causes& causes) {
   if (causes.runs == 0 && !causes.budget_ended) return "";
   const Nanos outage = LeastOutage(result, incident);
-  std::string text = absl::StrCat(
-      "Wringer repeated the run ", Counted(causes.runs, "time"),
-      " with changes, looking for ", incident.id,
-      outage == 0
-          ? ""
-          : " with an outage of at least " + reports::ShortDuration(outage),
-      ".", FaultEvidenceText(causes));
+  std::string text =
+      causes.runs == 0
+          ? "Wringer did not repeat the run."
+          : absl::StrCat("Wringer repeated the run ",
+                         Counted(causes.runs, "time"),
+                         " with changes, looking for ", incident.id,
+                         outage == 0 ? ""
+                                     : " with an outage of at least " +
+                                           reports::ShortDuration(outage),
+                         ".", FaultEvidenceText(causes));
   const std::string shift = reports::ShortDuration(kCrashShift);
   if (causes.timing == Timing::kMatters) {
     absl::StrAppend(&text, " The timing of the last crash matters: the run ",

@@ -18,6 +18,7 @@
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/rules/guarantees.h"
+#include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
 namespace {
@@ -204,7 +205,8 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
     report->rules.push_back(
         {.id = std::string(Info(result.rule).id),
          .status = std::string(RuleStatusName(result.status)),
-         .waiver = std::string(result.waiver ? Info(*result.waiver).id : "")});
+         .waiver = std::string(result.waiver ? Info(*result.waiver).id : ""),
+         .violation = FirstViolationId(v, result)});
   }
   report->recovery = std::string(RecoveryName(v.recovery));
   for (const Halt& halt : run.result.halts) {

@@ -81,11 +81,18 @@ ReportStep OwnStep(const JudgedRun& run, const Incident& incident,
   NodeId node;
   std::string text;
   if (const Invariant* invariant = incident.invariant) {
-    const std::string& detail = invariant->failure->detail;
-    node = invariant->failure->node;
-    text = absl::StrCat(node == kNoNode ? "The system" : NodeName(node),
-                        " found that \"", invariant->name, "\" does not hold",
-                        detail.empty() ? "" : ": ", detail);
+    const Invariant::Failure& failure = *invariant->failure;
+    node = failure.node;
+    if (failure.title.empty()) {
+      text =
+          absl::StrCat(node == kNoNode ? "The system" : NodeName(node),
+                       " found that \"", invariant->name, "\" does not hold");
+    } else {
+      text = node == kNoNode
+                 ? Capital(failure.title)
+                 : absl::StrCat("On ", NodeName(node), ", ", failure.title);
+    }
+    if (!failure.detail.empty()) absl::StrAppend(&text, ": ", failure.detail);
   } else {
     text = Capital(SummaryOf(run, *incident.violation));
   }
@@ -180,11 +187,16 @@ ReportStory StoryOfNodes(const JudgedRun& run, const Incident& incident,
   story.from_ns = std::max<Nanos>(
       0, incident.waited_from.value_or(incident.at - kBeforeViolation));
   if (incident.of_oracle != nullptr) return story;
-  story.rule = incident.invariant != nullptr
-                   ? absl::StrCat("The assertion \"", incident.invariant->name,
-                                  "\" must hold.")
-                   : Capital(absl::StrCat(
-                         Info(incident.violation->result.rule).guarantee, "."));
+  const Invariant* const invariant = incident.invariant;
+  if (invariant == nullptr) {
+    story.rule = Capital(
+        absl::StrCat(Info(incident.violation->result.rule).guarantee, "."));
+  } else if (invariant->failure->title.empty()) {
+    story.rule =
+        absl::StrCat("The assertion \"", invariant->name, "\" must hold.");
+  } else {
+    story.rule = Capital(invariant->name + ".");
+  }
   story.steps.push_back(OwnStep(run, incident, report));
   return story;
 }

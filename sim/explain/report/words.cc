@@ -133,6 +133,8 @@ std::string ViolationHead(const PrintedRun& run) {
                             : "");
   }
   if (incident && incident->invariant != nullptr) {
+    const std::string& title = incident->invariant->failure->title;
+    if (!title.empty()) return Capital(title);
     return absl::StrCat(DesignName(run.scenario), " violated its invariant \"",
                         incident->invariant->name, "\"");
   }

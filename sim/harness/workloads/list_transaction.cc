@@ -10,6 +10,7 @@ namespace wringer::sim {
 namespace {
 
 constexpr char kListsOnlyGrow[] = "appends keep the earlier value";
+constexpr char kListChanged[] = "a list lost or reordered elements";
 
 }  // namespace
 
@@ -44,8 +45,9 @@ ListTransaction::Tail ListTransaction::Parse(Slice key, Slice list) {
                          reports::VersionText(tail.before_last),
                          ", but it followed ", reports::VersionText(known));
   }
-  assertions_.Check({Rule::kAlways, wrong.empty(), kListsOnlyGrow, wrong},
-                    client_);
+  assertions_.Check(
+      {Rule::kAlways, wrong.empty(), kListsOnlyGrow, wrong, kListChanged},
+      client_);
   return tail;
 }
 
@@ -76,7 +78,8 @@ void ListTransaction::Append(Slice key, std::int64_t number) {
   assertions_.Check(
       {Rule::kAlways, false, kListsOnlyGrow,
        absl::StrCat(key, " ends with ", reports::VersionText(tail.last),
-                    " after v", tag, " was appended")},
+                    " after v", tag, " was appended"),
+       kListChanged},
       client_);
 }
 

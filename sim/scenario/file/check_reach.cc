@@ -115,7 +115,7 @@ void CheckChange(const Scenario& s, const FaultSpec& fault,
         absl::StrCat(
             "a single-node cluster has no links between nodes, so this ",
             NameOf(fault.kind), " has no effect"),
-        "raise cluster.nodes, or name \"clients\" at one end");
+        "add nodes, or name \"clients\" at one end");
   }
 }
 

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/suggest.h"
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
@@ -106,6 +107,34 @@ void NameFaults(DocValue* document) {
   }
 }
 
+// Reports and removes the keys that only other systems have, such as `guests`
+// in a scenario that omits `system`. `prefix` is the path of `table` and a dot.
+void RemoveKeysOfOtherSystems(const System& system, const std::string& prefix,
+                              DocValue* table, DiagnosticLog* log) {
+  for (DocEntry& entry : table->entries) {
+    const std::string path = prefix + entry.key;
+    const auto* const field = settings::FindField(system.table(), path);
+    if (field != nullptr && field->form == settings::Field::Form::kTable) {
+      RemoveKeysOfOtherSystems(system, path + ".", &entry.value, log);
+    }
+  }
+  std::erase_if(table->entries, [&](const DocEntry& entry) {
+    const std::string path = prefix + entry.key;
+    if (system.HasKey(path)) return false;
+    std::vector<Slice> others = SystemNames();
+    std::erase_if(others,
+                  [&](Slice name) { return !FindSystem(name)->HasKey(path); });
+    if (others.empty()) return false;
+    log->Error(entry.span,
+               absl::StrCat("system \"", system.name(), "\" does not support `",
+                            path, "`"),
+               absl::StrCat("remove it, or set system = \"",
+                            absl::StrJoin(others, "\" or \""),
+                            "\" at the top of the file"));
+    return true;
+  });
+}
+
 // Null, with an error, if this program lacks the system that is named.
 const System* SystemNamedIn(const DocValue& document, DiagnosticLog* log) {
   const DocEntry* const entry = document.Find("system");
@@ -181,6 +210,7 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
         DiagnosticsToShow(log, /*malformed=*/true, text, file, options);
     return result;
   }
+  RemoveKeysOfOtherSystems(*system, "", &document, &log);
   NameFaults(&document);
   for (std::size_t i = 0; i < options.settings.size(); ++i) {
     ApplySetting(system->table(), options.settings[i],

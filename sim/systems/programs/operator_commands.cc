@@ -20,6 +20,14 @@ std::string SuccessOf(const CommandSpec& spec) {
   return absl::StrCat("\"", spec.name, "\" succeeds");
 }
 
+// The titles of the failures of SuccessOf(spec).
+std::string FailureOf(const CommandSpec& spec) {
+  return absl::StrCat("command \"", spec.name, "\" failed");
+}
+std::string TimeoutOf(const CommandSpec& spec) {
+  return absl::StrCat("command \"", spec.name, "\" did not succeed in time");
+}
+
 bool IsRandom(const CommandSpec& spec) {
   return spec.at.phase == CommandTime::Phase::kRandom;
 }
@@ -174,9 +182,9 @@ void OperatorCommands::TimeOut(Command* command) {
   run_.Log(command->node, absl::StrCat(kOwnLinePrefix, "\"", spec.name,
                                        "\" timed out after ", limit));
   if (IsRandom(spec)) return ScheduleAtRandom(command);
-  run_.assertions().Check(
-      {Rule::kInTheEnd, false, SuccessOf(spec), command->result},
-      command->node);
+  run_.assertions().Check({Rule::kInTheEnd, false, SuccessOf(spec),
+                           command->result, TimeoutOf(spec)},
+                          command->node);
   Fail(command);
 }
 
@@ -252,7 +260,8 @@ void OperatorCommands::OnExit(const guest::CommandExit& exit,
   if (succeeded) return Succeed(&*found);
   if (passed) {  // otherwise a test explains the exit code
     run_.assertions().Check(
-        {Rule::kAlways, false, SuccessOf(spec), found->result}, found->node);
+        {Rule::kAlways, false, SuccessOf(spec), found->result, FailureOf(spec)},
+        found->node);
   }
   Fail(&*found);
 }
@@ -312,8 +321,9 @@ std::vector<std::pair<std::string, std::string>> OperatorCommands::Conclude()
                            : ""));
     } else if (command.state == State::kDue ||
                command.state == State::kRunning) {
-      run_.assertions().Check(
-          {Rule::kInTheEnd, false, SuccessOf(spec), command.result}, kNoNode);
+      run_.assertions().Check({Rule::kInTheEnd, false, SuccessOf(spec),
+                               command.result, TimeoutOf(spec)},
+                              kNoNode);
     } else if (done && spec.at.phase == CommandTime::Phase::kEnd) {
       run_.assertions().Check({Rule::kAlways, true, SuccessOf(spec)},
                               command.node);

@@ -11,8 +11,8 @@ std::string GuaranteeText(std::uint8_t guarantees) {
     absl::StrAppend(&out, out.empty() ? "" : ", ", text);
   };
   add(kLin, "linearizability");
-  add(kDur, "acknowledged writes");
-  add(kSessions, "session guarantees of weak reads");
+  add(kDur, "durability");
+  add(kSessions, "session guarantees");
   add(kConv, "convergence");
   return out.empty() ? "nothing" : out;
 }

@@ -79,6 +79,9 @@ TEST(Tally, ExpectedAndAllowedViolationsSurviveAResume) {
   record.allowed = {"safety/lost-acks"};
   const absl::StatusOr<RunRecord> read = DecodeRecord(EncodeRecord(record));
   ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_NE(EncodeRecord(record).find("\"verdict\":\"expected-violation\""),
+            std::string::npos);
+  EXPECT_EQ(read->verdict, RunVerdict::kPassed);
   EXPECT_EQ(read->expected, record.expected);
   EXPECT_EQ(read->allowed, record.allowed);
 }

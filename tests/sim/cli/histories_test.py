@@ -143,6 +143,13 @@ class Histories(house.InScratch):
                "saw": {"found": True, "value": BYTES, "tag": 2}}
         self.expect(PASS, own(PUT, PUT, ("op", cas), GET))
 
+    def test_the_headline_of_the_report_states_the_failure(self):
+        history = jepsen_json(("add", 1, 1), ("add", 2, 2), ("read", None, [1, 7]))
+        page = self.path("report.html")
+        self.expect(FAIL, history, "--model", "set", "--html", page, says="This is the first of 2 findings")
+        with open(page, encoding="utf-8") as file:
+            self.assertIn("<h1>Check failed: element lost</h1>", file.read())
+
     def test_a_read_inside_multi_needs_no_tag(self):
         self.expect(PASS, own(
             ("op", {**PUT[1], "witness": [1, 1, 1]}),

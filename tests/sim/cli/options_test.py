@@ -420,6 +420,14 @@ class Labs(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("directory not found: /no/such/directory", done.stderr)
 
+    def test_a_missing_or_unknown_word_lists_the_choices(self):
+        for args, says in ((["scenario"], "scenario requires a subcommand"),
+                           (["scenario"], "one of: check, dump"),
+                           (["crashcheck", "--engine", "foo"], "known: btree, lsm")):
+            done = wringer(*args)
+            self.assertEqual((done.returncode, done.stdout), (2, ""))
+            self.assertIn(says, done.stderr)
+
     def test_an_unknown_bucket_says_how_to_list_buckets(self):
         with tempfile.TemporaryDirectory() as folder:
             done = wringer("explain", "nope", "--out", "saved", cwd=folder)

@@ -217,7 +217,7 @@ class Clients(WithPrograms):
         said = self.call(1, "run", TRANSACTIONS, "--set", "variant=open", "--no-keep")
         self.assertRegex(said, "✗ (not [a-z ]*serializable|snapshot isolation violated)")
         self.assertIn("✗ total balance changed", said)
-        self.assertIn("✗ assertion failed: appends keep the earlier value", self.call(1, "run", TRANSACTIONS, "--set", "variant=forgets", "--no-keep"))
+        self.assertIn("✗ a list lost or reordered elements", self.call(1, "run", TRANSACTIONS, "--set", "variant=forgets", "--no-keep"))
 
     def test_redis_cluster_redirects(self):
         said = self.call(0, "run", "tests/sim/systems/programs/redis-cluster.toml", "--history", self.path("h.jsonl"),
@@ -286,7 +286,9 @@ run = "[ $(wc -l < starts) = 2 ]"
 """
         said = self.run_text(0, text + '[faults]\ntimeline = [{ id = "f", at = "1s", do = "crash", node = "n1", for = "200ms" }]\n')
         self.assertIn("on attempt 2", said)
-        self.assertIn('✗ assertion failed: "check" succeeds', self.run_text(1, text, "--no-keep"))
+        page = pathlib.Path(self.path("report.html"))
+        self.assertIn('✗ command "check" failed', self.run_text(1, text, "--no-keep", "--html", str(page)))
+        self.assertRegex(page.read_text(), "<h1>Command .{1,6}check.{1,6} failed")
 
     def test_files_keep_their_identity_through_a_power_loss(self):
         self.run_text(0, SHELL + """setup = "touch z a; stat -c '%i %W' z a > first"
@@ -306,6 +308,13 @@ timeline = [{ id = "f", at = "1500ms", do = "power-loss", node = "n1", for = "10
         said = self.call(0, "run", "tests/sim/systems/programs/every-fault.toml")
         for text in "23 fired, 23 had an effect", "✓ Input/output error", "✓ No space left on device":
             self.assertIn(text, said)
+
+    def test_a_key_of_another_system_names_that_system(self):
+        said = self.run_text(2, SHELL.replace('system = "programs"', "") + 'run = "sleep 9"\n')
+        self.assertIn('system "kv" does not support `guests`', said)
+        self.assertIn('system = "programs"', said)
+        said = self.run_text(2, SHELL + 'run = "sleep 9"\n[expect]\nmarks = []\n')
+        self.assertIn('system "programs" does not support `expect.marks`', said)
 
     def test_mistakes_have_a_remedy(self):
         for setting, words in (('guests.0.nodes=["n2"]', "must be consecutive"), ("client.protocol=http", "unsupported client protocol"),

@@ -247,7 +247,7 @@ class RandomCommands(Scenarios):
 
     def test_a_sweep_does_not_pass_if_one_never_succeeds(self):
         done = house.wringer("sweep", self.scenario(more=self.COMMAND % "typo"), "--seeds", "1..2", "--out", self.results)
-        self.assertIn('"tidy" succeeds', done.stdout)
+        self.assertIn('FAIL   never true in 2 runs: "tidy" succeeds', done.stdout)
         self.assertNotEqual(done.returncode, 0, done.stdout)
 
 

@@ -288,6 +288,7 @@ class Drivers(WithScenarios):
         said = self.run_text(1, STACK + command("sleep 77 & sleep 5", timeout="2s") +
                              command(NO_ORPHAN, name="no orphan"))
         self.assertIn("timed out after 2s", said)
+        self.assertRegex(said, r'FAIL liveness/in-the-end: command "[^"]+" did not succeed in time')
         self.assertRegex(said, '✓ "?"no orphan')
         self.assertIn("in-the-end", self.run_text(1, STACK + command("sleep 100")))
         self.run_text(0, STACK + "".join(command("sleep 100", at=at, name=at, timeout="2min") for at in ("start", "0s", "end")))
@@ -450,7 +451,7 @@ os.wait(); os.write(parent, record[40:])
     def test_a_sweep_reports_a_declared_assertion_that_is_never_hit(self):
         scenario = self.write("s.toml", HEAD + STACK + file("r", self.record("a retry happens", "sometimes", False, False)) +
                               command("cat /files/r > $ANTITHESIS_SDK_LOCAL_OUTPUT"))
-        self.assertIn("a retry happens was expected", self.call(6, "sweep", scenario, "--seeds", "1..2", "-j", "1", "--out", self.results))
+        self.assertIn("FAIL never true in 2 runs: a retry happens", self.call(6, "sweep", scenario, "--seeds", "1..2", "-j", "1", "--out", self.results))
 
     def test_a_fault_can_wait_for_a_sometimes_assertion(self):
         server = "sleep 0.2; cat /files/r > $ANTITHESIS_SDK_LOCAL_OUTPUT; " + IDLE

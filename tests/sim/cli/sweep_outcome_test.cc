@@ -177,7 +177,13 @@ TEST_F(SweepOutcomeTest, AToothlessFaultFailsTheSelfTest) {
   tally_.faults["link"] = {30, 25, 0, 0};
   outcome_.without_effect = tally_.WithoutEffect(sim::kFiredOften);
   EXPECT_EQ(outcome_.exit_code(), sim::kSelfTestFailed);
-  EXPECT_TRUE(Says("link fired 25x and never had an effect"));
+  EXPECT_EQ(SweepVerdict(outcome_),
+            "FAIL   fault link fired 25x and never had an effect");
+  outcome_.never_fired = {"a.toml: late"};
+  EXPECT_TRUE(Says("never had an effect (and 1 more)"));
+  for (const auto format : {SweepMarkdown, SweepJUnit}) {
+    EXPECT_NE(format(outcome_).find("late was planned"), std::string::npos);
+  }
 }
 
 TEST_F(SweepOutcomeTest, AFindingWeighsMoreThanALostRunOrAFailedSelfTest) {
@@ -256,6 +262,8 @@ TEST_F(SweepOutcomeTest, AWholeCampaignThatRanTwiceAsFastSaysSo) {
   EXPECT_TRUE(Says("10 runs/s")) << Text();
   EXPECT_TRUE(Says("100x real time on 2 workers")) << Text();
   EXPECT_TRUE(Says("10 operations per simulated second")) << Text();
+  tally_.real_ns *= 100;
+  EXPECT_TRUE(Says("360 runs/h")) << Text();
 }
 
 }  // namespace

@@ -372,7 +372,27 @@ class Properties(Triage):
 
     def test_a_pass_names_the_violation_that_the_design_allows(self):
         done = house.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-expect", "--no-keep")
-        self.assertRegex(done.stdout, r"(?m)^PASS +allowed violations: safety/linearizable, safety/lost-acks \+\d")
+        names = re.search(r"(?m)^PASS +allowed violations: (safety/[\w-]+), (safety/[\w-]+)", done.stdout).groups()
+        self.assertIn("safety/lost-ack", names)
+        for name in names:  # they can be copied into the scenario
+            done = house.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-keep", "--set", f"expect.violation={name}")
+            self.assertIn(f"EXPECTED VIOLATION   {name}", done.stdout)
+
+    def test_a_pass_names_the_main_checks_that_it_omits(self):
+        scenario = self.write("calm.toml", 'name = "calm"\nseed = 1\nrun.length = "1s"\nreplication.model = "raft"\n')
+        self.assertNotIn("not guaranteed", house.wringer("run", scenario, "--no-keep").stdout)
+        done = house.wringer("run", scenario, "--no-keep", "--set", "expect.consistency=none")
+        self.assertRegex(done.stdout, "· linearizability, durability +not guaranteed")
+
+    def test_a_violation_that_did_not_appear_was_not_detected(self):
+        text = self.sweep("scenarios/gallery/async-failover.toml", *ONE_SEED, "--set", "replication.primary_backup.ack=sync").stdout
+        self.assertIn("safety/lost-ack was expected and did not appear", text)
+        self.assertNotIn("detected by", text)
+
+    def test_a_bucket_names_the_check_that_failed_its_runs(self):
+        text = self.sweep("scenarios/gallery/async-failover.toml", *ONE_SEED, "--set", "expect.lost_acks=0",
+                          "--set", "expect.violation=safety/stale-read").stdout
+        self.assertIn("detected by: check lost-acks", text)
 
     def test_an_outage_fails_every_rule_that_it_breaks(self):
         summary = self.sweep_json(PLANTED, "--seeds", "1..1", "--set", "options.bug.value=hangs")[1]

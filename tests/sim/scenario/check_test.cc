@@ -150,7 +150,7 @@ TEST(Checks, AFaultMustBeAbleToChangeSomething) {
   EXPECT_EQ(
       OnlyMessage(Parse(alone + fault(cut))),
       "a single-node cluster has no links between nodes, so this partition "
-      "has no effect; raise cluster.nodes, or name \"clients\" at one "
+      "has no effect; add nodes, or name \"clients\" at one "
       "end");
   ExpectSilence(alone + fault("\"partition\", sides = [[\"n1\"], "
                               "[\"clients\"]]"));
