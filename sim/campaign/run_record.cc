@@ -186,8 +186,9 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Object().Field("format", kRecordFormat);
   json.Field("scenario", r.scenario).Field("identity", r.identity);
   json.Field("seed", SeedName(r.seed)).Field("build", r.build);
-  json.Field("verdict", r.expected.empty() ? RunVerdictName(r.verdict)
-                                           : Slice(kExpectedViolation));
+  const bool expected = r.verdict == RunVerdict::kPassed && !r.expected.empty();
+  json.Field("verdict",
+             expected ? Slice(kExpectedViolation) : RunVerdictName(r.verdict));
   json.Field("violation", r.violation);
   if (!r.expected.empty()) json.Field("expected", r.expected);
   if (!r.also.empty()) json.Field("also", r.also);

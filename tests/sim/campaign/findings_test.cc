@@ -75,6 +75,7 @@ TEST(Tally, CountsAllowedViolationsApartFromPassesAndUntestedRules) {
 
 TEST(Tally, ExpectedAndAllowedViolationsSurviveAResume) {
   RunRecord record = SampleRecord(1);
+  record.verdict = RunVerdict::kPassed;
   record.expected = "safety/lost-ack";
   record.allowed = {"safety/lost-acks"};
   const absl::StatusOr<RunRecord> read = DecodeRecord(EncodeRecord(record));
@@ -84,6 +85,9 @@ TEST(Tally, ExpectedAndAllowedViolationsSurviveAResume) {
   EXPECT_EQ(read->verdict, RunVerdict::kPassed);
   EXPECT_EQ(read->expected, record.expected);
   EXPECT_EQ(read->allowed, record.allowed);
+
+  record.verdict = RunVerdict::kFailed;
+  EXPECT_EQ(DecodeRecord(EncodeRecord(record))->verdict, RunVerdict::kFailed);
 }
 
 TEST(Tally, OrdersCoverageBySeed) {
