@@ -238,8 +238,8 @@ class Schedule {
   Nanos StrikeCommitPath() {
     constexpr std::size_t kMaxCandidates = 3;
     const std::vector<Site> calls = SitesIf(ChangesFile);
-    const Site& site = calls.rbegin()[std::ptrdiff_t(
-        Index(std::min(calls.size(), kMaxCandidates)))];
+    const std::size_t rank = Index(std::min(calls.size(), kMaxCandidates));
+    const Site& site = calls[calls.size() - 1 - rank];
     // The first three rounds: a power loss, an I/O error and a crash.
     constexpr std::uint64_t kRounds[] = {0, 0, 1, 2};
     return Strike(site, draw_.Of(kRounds));

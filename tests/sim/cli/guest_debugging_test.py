@@ -215,7 +215,9 @@ class Traces(Programs):
         wanted = "udp or http or tcp.analysis.flags and not tcp.analysis.window_update or _ws.expert.severity >= warning"
         done = subprocess.run(["tshark", "-r", self.path("pcap"), *checks, "-Y", wanted, "-Tfields", *fields],
                               capture_output=True, text=True, check=True)
-        self.assertEqual([line.split() for line in done.stdout.splitlines()],
+        # Newer versions of tshark repeat the URI in the response.
+        packets = done.stdout.replace("/answer\t100000", "100000")
+        self.assertEqual([line.split() for line in packets.splitlines()],
                          [["10.0.0.2", b"odd".hex()], ["10.0.0.2", "/answer"], ["10.0.0.1", "100000"]])
 
 

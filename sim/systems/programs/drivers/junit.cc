@@ -72,6 +72,13 @@ struct JUnitReader {
   bool wants_text = false;  // the failure has no `message`
 };
 
+// Recent versions of expat deprecate this function, and older ones lack its
+// replacement.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+XML_Size LineOf(XML_Parser parser) { return XML_GetCurrentLineNumber(parser); }
+#pragma GCC diagnostic pop
+
 }  // namespace
 
 absl::StatusOr<std::vector<JUnitTest>> ParseJUnit(Slice xml) {
@@ -99,7 +106,7 @@ absl::StatusOr<std::vector<JUnitTest>> ParseJUnit(Slice xml) {
   if (XML_Parse(parser.get(), xml.data(), int(xml.size()), XML_TRUE) !=
       XML_STATUS_OK) {
     return absl::InvalidArgumentError(
-        absl::StrCat("line ", XML_GetCurrentLineNumber(parser.get()), ": ",
+        absl::StrCat("line ", LineOf(parser.get()), ": ",
                      XML_ErrorString(XML_GetErrorCode(parser.get()))));
   }
   return std::move(reader.tests);

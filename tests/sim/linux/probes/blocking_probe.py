@@ -10,11 +10,14 @@ import socket
 import struct
 import threading
 import time
+import warnings
 
 from probe import outcome, run
 
 PR_SET_PDEATHSIG, SI_KERNEL = 1, 0x80
 libc = ctypes.CDLL(None, use_errno=True)
+# Python 3.12 warns of a fork in a process with threads, and prints the process ID.
+warnings.simplefilter("ignore", DeprecationWarning)
 
 
 def await_sleep(path):
