@@ -9,12 +9,14 @@ import textwrap
 TEST_HEADER = re.compile(r"\d+/\d+ Test: (.*)")
 # Our own line, and that of `python3 -m unittest -v`.
 REASON = re.compile(r"SKIPPED: (.*)|(?:.* \.\.\. )?skipped ['\"](.*)['\"]$")
+# An error of Wringer has its remedy on the next line.
+REMEDY = re.compile(r"(?:\n|\\n) *= help: ")
 
 
-def skipped_tests(lines):
+def skipped_tests(log):
     """Maps each reason to the tests that were skipped for it, wholly or in part."""
     reasons, test = {}, ""
-    for line in lines:
+    for line in REMEDY.sub(". ", log).splitlines():
         if header := TEST_HEADER.match(line):
             test = header[1]
         elif found := REASON.match(line):
@@ -24,7 +26,7 @@ def skipped_tests(lines):
 
 def main():
     with open(sys.argv[1], encoding="utf-8", errors="replace") as log:
-        reasons = skipped_tests(log)
+        reasons = skipped_tests(log.read())
     if reasons:
         print("\nSkipped, wholly or in part:")
     for reason, tests in sorted(reasons.items()):
