@@ -189,8 +189,7 @@ void AddNotGuaranteed(const Verdict& verdict, std::vector<VerdictLine>* lines) {
   }
   if (names.empty()) return;
   lines->push_back({LineSign::kNeutral, absl::StrJoin(names, ", "),
-                    "not guaranteed, so a violation would not fail this run",
-                    ""});
+                    "not guaranteed by this design or scenario", ""});
 }
 
 // What went wrong; more specific than the label of the check, if possible.
