@@ -216,7 +216,9 @@ void Liveness::RunHealed() {
       absl::c_find_if(periods_.all(), [](auto& p) { return p.after_fault; });
   if (first_fault != periods_.all().end() && !stopped_) {
     rate_.emplace(workload_.Calls().ByKindSince(0), first_fault->time.from_ns,
-                  testbed_.result.load_ended, policy_.compares_throughput);
+                  testbed_.result.load_ended,
+                  LoadCurve(&testbed_.scenario.workload),
+                  policy_.compares_throughput);
   }
   RunLoop& loop = testbed_.loop;
   int late_restarts = 0;

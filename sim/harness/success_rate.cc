@@ -1,6 +1,8 @@
 #include "sim/harness/success_rate.h"
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -54,6 +56,22 @@ Tally Total(const CallsByStream& streams, const Interval& time) {
   return total;
 }
 
+// The successful calls in the parts of `time` without a burst or a pause, and
+// the length of these parts.
+std::pair<std::uint64_t, Nanos> AtUsualLoad(const CallsByStream& calls,
+                                            const LoadCurve& load,
+                                            const Interval& time) {
+  std::uint64_t answers = 0;
+  Nanos length = 0;
+  for (Nanos at = time.from_ns; at < time.to_ns; at = load.NextChange(at)) {
+    if (load.InBurst(at) || load.At(at) == 0) continue;
+    const Interval part{at, std::min(load.NextChange(at), time.to_ns)};
+    answers += Total(calls, part).ok;
+    length += part.length();
+  }
+  return {answers, length};
+}
+
 Interval LatestWindow(const Interval& calm) {
   return {calm.to_ns - std::clamp(calm.length() / 2, kMinWindow, kMaxWindow),
           calm.to_ns};
@@ -100,20 +118,22 @@ Tally WorstWindow(const StreamCalls& calls, const Interval& own, Nanos end) {
 }  // namespace
 
 SuccessRate::SuccessRate(const CallsByStream& calls, Nanos first_fault,
-                         Nanos load_ended, bool compares_throughput) {
+                         Nanos load_ended, const LoadCurve& load,
+                         bool compares_throughput) {
   const Interval before{0, first_fault};
   for (const auto& [stream, its_calls] : calls) {
     before_faults_[stream] = its_calls.Completed(before);
   }
   if (!compares_throughput) return;
-  usual_answers_ = Total(calls, before).ok;
-  usual_length_ = first_fault;
+  std::tie(usual_answers_, usual_length_) = AtUsualLoad(calls, load, before);
   if (usual_answers_ >= kMinBaselineAnswers) return;
   // The first fault came too early, so take the best second of the load.
   usual_length_ = kSecond;
   for (Nanos at = 0; at < load_ended; at += kSecond / 2) {
-    usual_answers_ =
-        std::max(usual_answers_, Total(calls, {at, at + kSecond}).ok);
+    const auto [answers, length] = AtUsualLoad(calls, load, {at, at + kSecond});
+    if (answers <= usual_answers_) continue;
+    usual_answers_ = answers;
+    usual_length_ = length;
   }
 }
 

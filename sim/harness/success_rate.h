@@ -11,15 +11,17 @@
 #include <vector>
 
 #include "sim/harness/stream_calls.h"
+#include "sim/scenario/load_curve.h"
 
 namespace wringer::sim {
 
 class SuccessRate {
  public:
   // `calls` are those of the load, which ended at `load_ended`; the first fault
-  // began at `first_fault`. All times count from the start of the load.
+  // began at `first_fault`. All times count from the start of the load. The
+  // usual throughput excludes the bursts and pauses of `load`.
   SuccessRate(const CallsByStream& calls, Nanos first_fault, Nanos load_ended,
-              bool compares_throughput);
+              const LoadCurve& load, bool compares_throughput);
 
   // True if the latest calls of every stream show normal service. `calm` is the
   // time since the last fault.

@@ -12,6 +12,9 @@ namespace {
 constexpr Nanos kFault = 2 * kSecond;
 constexpr reports::Interval kJudged{5 * kSecond, 20 * kSecond};
 
+const WorkloadSpec kWorkload;
+const LoadCurve kSteady(&kWorkload);
+
 struct Behavior {
   Ppm failures = 0;
   Nanos gap = 20 * kMillisecond;
@@ -35,7 +38,7 @@ int Failures(Behavior before, Behavior after, std::uint32_t nodes = 3) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     const CallsByStream run = Generate(seed, before, after);
     const CallsByStream control = Generate(seed + 1000, before, before);
-    const SuccessRate rate(run, kFault, 10 * kSecond, true);
+    const SuccessRate rate(run, kFault, 10 * kSecond, kSteady, true);
     bool worse = false;
     for (Outage& suspect : rate.Suspects(run, kJudged)) {
       worse |= IsWorseThanControl(control, kJudged.to_ns, nodes, &suspect) &&
@@ -52,6 +55,26 @@ TEST(SuccessRate, EqualRatesNeverFail) {
     const Behavior few_calls{failures, 400 * kMillisecond};
     EXPECT_EQ(Failures(few_calls, few_calls), 0) << failures;
   }
+}
+
+TEST(SuccessRate, BurstsAndPausesAreNotTheUsualThroughput) {
+  // The load changes for 1.5 s before the fault. Afterwards, calls have `gap`.
+  const auto suspects = [](Ppm load, Nanos gap) {
+    WorkloadSpec workload;
+    workload.changes = {{.load = load, .duration = 1500 * kMillisecond}};
+    const LoadCurve curve(&workload);
+    CallsByStream calls;
+    for (Nanos at = 0; at < kJudged.to_ns;
+         at += curve.Stretch(at, at < kFault ? 20 * kMillisecond : gap)) {
+      calls[{}].Add(at, at + kMillisecond, true);
+    }
+    calls[{}].Sort();
+    return SuccessRate(calls, kFault, 10 * kSecond, curve, true)
+        .Suspects(calls, kJudged)
+        .size();
+  };
+  EXPECT_EQ(suspects(8'000'000, 20 * kMillisecond), 0u);
+  EXPECT_EQ(suspects(0, 60 * kMillisecond), 1u);
 }
 
 TEST(SuccessRate, AQuarterOfTheCallsFailingAlwaysFails) {
@@ -80,7 +103,7 @@ TEST(SuccessRate, AnEpisodeThatAlsoOccursWithoutFaultsDoesNotFail) {
   const reports::Interval end{15 * kSecond, 20 * kSecond};
   const CallsByStream run = WithEpisode(end, 50'000);
   std::vector<Outage> suspects =
-      SuccessRate(run, kFault, 10 * kSecond, true).Suspects(run, end);
+      SuccessRate(run, kFault, 10 * kSecond, kSteady, true).Suspects(run, end);
   ASSERT_FALSE(suspects.empty());
   const auto fails = [&](reports::Interval episode, Ppm failures) {
     Outage suspect = suspects[0];
@@ -141,7 +164,7 @@ TEST(SuccessRate, AFewFailuresAreWatchedUntilTheyCanBeSignificant) {
 TEST(SuccessRate, OnlyNormalServiceLooksRecovered) {
   const auto recovered = [](Behavior after) {
     const CallsByStream run = Generate(1, {}, after);
-    return SuccessRate(run, kFault, 10 * kSecond, true)
+    return SuccessRate(run, kFault, 10 * kSecond, kSteady, true)
         .LooksRecovered(run, {kFault, kJudged.to_ns});
   };
   EXPECT_TRUE(recovered({}));
