@@ -11,6 +11,7 @@ void NoteMissingFinalRead(const CallsOfType& calls, std::string why,
                           CheckResult* result) {
   for (const Exchange& call : calls) {
     if (call.kind != ExchangeKind::kWrite || !call.ok()) continue;
+    if (call.phase == Phase::kFinal) continue;  // it follows the final reads
     result->status = CheckStatus::kInconclusive;
     result->notes.insert(result->notes.begin(), std::move(why));
     return;

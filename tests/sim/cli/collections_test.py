@@ -118,6 +118,10 @@ class Collections(house.InScratch):
                 self.assertIn("FAIL " + violation, self.run_with(1, REDIS, kind, "--no-expect", "--history", history))
                 self.call(1, "check", history)
 
+    def test_a_set_that_the_load_never_changes_is_not_checked(self):
+        output = self.run_with(0, REDIS, "set", "--no-expect", "--set", "variant=always", "--set", "workload.mix.put=1000000")
+        self.assertIn("final sets not checked", output)
+
     def test_large_values_are_checked_to_their_end(self):
         self.write("server.py", OBJECTS_SERVER)
         scenario = self.write("objects.toml", SCENARIO.format(folder=self.folder))
