@@ -113,6 +113,18 @@ std::vector<Row> RowsOf(const ShrinkStory& story) {
           trigger.after == 0
               ? ""
               : ", delayed by " + sim::DurationText(trigger.after));
+    } else if (fault.trigger.kind == sim::FaultTrigger::Kind::kLog) {
+      row.at = fault.trigger.from.value_or(0);
+      row.note =
+          absl::StrCat("triggered by a later log line: ", fault.trigger.text);
+    } else if (sim::WaitsForFault(fault.trigger)) {
+      const std::string first = absl::StrCat("[", fault.trigger.fault, "]");
+      const bool ends = fault.trigger.kind == sim::FaultTrigger::Kind::kEnd;
+      for (const Row& earlier : rows) {
+        if (earlier.who == first) row.at = earlier.at + fault.trigger.after;
+      }
+      row.note = absl::StrCat(sim::DurationText(fault.trigger.after), " after ",
+                              first, ends ? " ends" : " begins");
     } else if (!timed) {
       row.note = "when its trigger fires";
     }
