@@ -96,6 +96,8 @@ def fetch_debian(release, prefix, cache):
     shutil.rmtree(unpacked)
     add_links(release, prefix)
     wrap_programs(prefix)
+    if (prefix / "lib/python3").is_dir():  # as an installation does; otherwise each start of a node compiles them
+        output_of("/usr/bin/python3", "-m", "compileall", "-q", prefix / "lib/python3")
 
 
 def add_links(release, prefix):
@@ -120,13 +122,14 @@ def fetch(name, cache):
     return prefix
 
 
-def sweep(scenario, prefix, results, max_cpu_seconds, first_seed=1):
+def sweep(scenario, prefix, results, max_cpu_seconds, first_seed=1, settings=()):
     """Yields the record of each run of the swarm, in the order of the seeds, and the CPU seconds of all runs so far.
 
     The sweep ends when it has used `max_cpu_seconds`, or when the generator is closed.
     """
     command = [WRINGER, "sweep", SCENARIOS / f"{scenario}.toml", "--swarm", "--jsonl", "-j", "1", "--quiet",
                "--seeds", f"{first_seed}..{first_seed + 999_999}", "--set", f"variant={prefix}", "--out", results]
+    command += [word for setting in settings for word in ("--set", setting)]
     cpu_seconds = 0.0
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
         try:

@@ -10,13 +10,15 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 CATALOG = tomllib.loads((ROOT / "scripts/lib/releases.toml").read_text(encoding="utf-8"))
-# Every run takes 2 s. $FAILURES has the failing runs of each release, by seed.
+# Every run takes 2 s. $FAILURES has the failing runs of each release, by seed. Further settings hide all but the even ones.
 STAND_IN = """#!/usr/bin/env python3
 import json, os, signal, sys
 signal.signal(signal.SIGINT, signal.SIG_DFL)
 release = os.path.basename(sys.argv[sys.argv.index("--set") + 1])
 failures = json.loads(os.environ["FAILURES"]).get(release, {})
-for seed in range(1, 1000):
+if sys.argv.count("--set") > 1:
+    failures = {seed: failure for seed, failure in failures.items() if int(seed) % 2 == 0}
+for seed in range(int(sys.argv[sys.argv.index("--seeds") + 1].split("..")[0]), 1000):
     violation, fault = failures.get(str(seed), ["", "crash"])
     print(json.dumps({"seed": hex(seed), "verdict": "failed" if violation else "passed", "violation": violation,
                       "summary": "", "fingerprint": violation, "faults": {fault: [1, 1, 1, 0], "power-loss": [1, 0, 0, 0]},
@@ -54,6 +56,11 @@ class Scripts(unittest.TestCase):
         output = self.call(0, "bug-benchmark", {"pysyncobj-0.3.15": {4: ["safety/stale-read", "crash"]}}, "#84", "#201")
         self.assertRegex(output, r"#84 .* \*\*missed\*\* in 30 runs, 60 s")
         self.assertRegex(output, r"#201 .* run 4, 8 s")
+
+    def test_a_symptom_of_another_bug_does_not_count(self):
+        stale = ["safety/stale-read", "link"]
+        output = self.call(0, "bug-benchmark", {"pysyncobj-0.3.11": {3: stale, 6: stale}, "pysyncobj-0.3.15": {3: stale}}, "#169")
+        self.assertRegex(output, r"run 6, 12 s; in 1 of 30 runs .* pysyncobj-0.3.15: not in 24 runs")
 
     def test_fails_if_the_fixed_release_has_the_symptom(self):
         failures = {release: {5: ["safety/G2-item", "crash"]} for release in ("postgres-12.3", "postgres-18.6")}
