@@ -22,8 +22,9 @@ constexpr std::uint64_t kProbeSeed = 1;
 // A longer load seldom shows further sites.
 constexpr Nanos kMaxProbeLoad = 30 * kSecond;
 constexpr std::size_t kMaxMessages = 6;
-// A shorter text would also match other lines.
-constexpr std::size_t kMinMessageBytes = 12;
+constexpr std::size_t kMinMessageBytes = 4;
+// A shorter text may be only the prefix that many lines have.
+constexpr std::size_t kDistinctBytes = 12;
 
 // The longest part of the line that is the same each time.
 Slice ConstantPart(const LogEntry& entry) {
@@ -36,6 +37,15 @@ Slice ConstantPart(const LogEntry& entry) {
   return longest;
 }
 
+bool IsDistinct(Slice text, const RunResult& result) {
+  const auto other_message = [text](const LogEntry& entry) {
+    return absl::StrContains(entry.text, text) && ConstantPart(entry) != text;
+  };
+  return text.size() >= kDistinctBytes ||
+         (text.size() >= kMinMessageBytes &&
+          std::ranges::none_of(result.log.entries(), other_message));
+}
+
 void CountMessages(const RunResult& result, Nanos load,
                    std::map<SiteKey, std::uint64_t>* counts) {
   for (const LogEntry& entry : result.log.entries()) {
@@ -43,7 +53,7 @@ void CountMessages(const RunResult& result, Nanos load,
     const Slice text = ConstantPart(entry);
     // A message that does not recur is probably a late part of the start.
     if (at <= 0 || at >= load || entry.count < 2 || IsClient(entry.node) ||
-        text.size() < kMinMessageBytes || IsAboutConnectivity(text)) {
+        !IsDistinct(text, result) || IsAboutConnectivity(text)) {
       continue;
     }
     (*counts)[{"", "", Site::Phase::kLoad, std::string(text)}] += entry.count;
@@ -72,20 +82,6 @@ std::map<SiteKey, std::uint64_t> CountSites(Scenario scenario) {
   return counts;
 }
 
-// Some programs sync all their files when they start. A fault there is like one
-// at the next site, unless the file or a file in that directory ever changes.
-bool SyncsUnchangedFile(const Site& site, const std::map<SiteKey, Site>& all) {
-  if (!site.is_sync() || site.phase != Site::Phase::kRecovery) return false;
-  return std::ranges::none_of(all, [&](const auto& one) {
-    const Site& other = one.second;
-    const std::size_t slash = other.file.rfind('/');
-    const std::string directory =
-        slash == std::string::npos ? "." : other.file.substr(0, slash);
-    return !other.is_sync() && !other.is_read() &&
-           (other.file == site.file || directory == site.file);
-  });
-}
-
 }  // namespace
 
 std::vector<Site> DiscoverSites(const std::vector<Scenario>& probes) {
@@ -105,11 +101,20 @@ std::vector<Site> DiscoverSites(const std::vector<Scenario>& probes) {
       if (++seen_by[key] == probes.size()) site.probe.reset();
     }
   }
+  std::vector<Site> all;
+  for (const auto& [key, site] : found) all.push_back(site);
   std::vector<Site> sites;
-  for (const auto& [key, site] : found) {
+  for (const Site& site : all) {
     // A read can only fail, and then a first start may well give up.
     if (site.is_read() && site.phase == Site::Phase::kFirstStart) continue;
-    if (!SyncsUnchangedFile(site, found)) sites.push_back(site);
+    // Some programs sync all their files when they start. A fault at one that
+    // never changes is like a fault at the next site.
+    if (site.is_sync() && site.phase == Site::Phase::kRecovery &&
+        !swarm::PersistsChanges(site, all)) {
+      continue;
+    }
+    sites.push_back(site);
+    sites.back().is_directory = swarm::IsDirectory(site.file, all);
   }
   std::ranges::stable_sort(sites, {}, [&](const Site& site) {
     const bool repeats =

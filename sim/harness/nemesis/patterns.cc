@@ -91,9 +91,7 @@ class Schedule {
   static bool MayRace(const Site& site) {
     return IsSocket(site) || (!site.message.empty() && site.may_stall);
   }
-  static bool ChangesFile(const Site& site) {
-    return site.message.empty() && !IsSocket(site) && !site.is_read();
-  }
+  static bool ChangesFile(const Site& site) { return site.changes_file(); }
   static bool IsFallibleSync(const Site& site) {
     return site.may_fail && site.is_sync();
   }
@@ -119,6 +117,8 @@ class Schedule {
     if (!SitesIf(IsFallibleSync).empty())
       all.insert(all.end(), weight, &Schedule::FailSync);
     if (s_.cluster.nodes > 1) all.push_back(&Schedule::RollingRestart);
+    if (s_.cluster.nodes > 2)
+      all.insert(all.end(), 2, &Schedule::RestartAllButIsolated);
     return all;
   }
 
@@ -136,6 +136,8 @@ class Schedule {
   Nanos Short() { return draw_.LogUniform(scale_ / 200, scale_ / 6); }
   // Mostly longer than an election.
   Nanos Long() { return draw_.LogUniform(scale_ / 12, scale_ / 2); }
+  // Mostly long enough for an election and some requests after it.
+  Nanos Longer() { return draw_.Between(scale_ / 6, scale_ / 2); }
 
   // The result is valid until the next call.
   FaultSpec& Add(FaultKind kind, Nanos start, Nanos length) {
@@ -212,6 +214,24 @@ class Schedule {
     return nodes * step;
   }
 
+  // The isolated node must then catch up from what the others have recovered,
+  // and it remembers what they have forgotten.
+  Nanos RestartAllButIsolated() {
+    const Target isolated = AnyNode();
+    const Nanos down = Short();
+    const Nanos step = draw_.Percent(70) ? 0 : down;
+    Nanos start = Long() / 2;
+    for (std::uint32_t i = 1; i <= s_.cluster.nodes; ++i) {
+      const Target node = Target::Node(NodeId(i));
+      if (node == isolated) continue;
+      AddDeath(node, start, down);
+      start += step;
+    }
+    const Nanos length = start + down + Longer();
+    AddIsolation(isolated, 0, length);
+    return length;
+  }
+
   Nanos KillAllAtAck() {
     const Nanos length = Short();
     const bool power = absl::c_linear_search(deaths_, FaultKind::kPowerLoss);
@@ -248,7 +268,12 @@ class Schedule {
   // Few programs handle a failed sync correctly (Rebello et al., Can
   // Applications Recover from fsync Failures?, ATC 2020).
   Nanos FailSync() {
-    const std::vector<Site> syncs = SitesIf(IsFallibleSync);
+    std::vector<Site> syncs = SitesIf(IsFallibleSync);
+    const auto loses_nothing = [this](const Site& site) {
+      return !PersistsChanges(site, sites_);
+    };
+    if (!absl::c_all_of(syncs, loses_nothing))
+      std::erase_if(syncs, loses_nothing);
     return 2 * Strike(syncs[Index(syncs.size())], /*round=*/1);
   }
 
@@ -353,8 +378,8 @@ class Schedule {
   // The delays add up in steps that are too small for a timeout. So the victim
   // falls far behind without noticing, and old messages reach it after the cut.
   Nanos DelayThenIsolate() {
-    const Nanos lag = Long() * 3 / 4;
-    const Nanos steps = draw_.Between(1, 8);
+    const Nanos lag = Longer() * 3 / 4;
+    const Nanos steps = draw_.Between(3, 8);
     const Nanos delay = lag / steps;
     const Nanos step = delay * draw_.Between(20, 120) / 100;
     const Nanos cut_at = steps * step + lag * draw_.Between(100, 150) / 100;
@@ -374,7 +399,8 @@ class Schedule {
     } else if (cut > 0) {
       AddLink(victim, !inbound, cut_at, cut).loss = 1'000'000;
     }
-    return cut_at + cut;
+    // An early next pattern would end this one before its cut.
+    return (cut_at + cut) * 3 / 2;
   }
 
   Draw draw_;

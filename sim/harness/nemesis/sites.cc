@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace wringer::sim::swarm {
@@ -45,6 +46,19 @@ FaultSpec Death(Draw* draw, std::string id, FaultKind kind, const Scenario& s) {
   return fault;
 }
 
+// A second kind of error could hide the first: if the rename after a failed
+// sync fails too, the damaged file is never used.
+IoCalls CallsAt(const Site& site) {
+  if (site.is_read()) return {.read = true};
+  if (site.is_write()) return {.write = true};
+  if (site.is_sync()) {
+    return {.sync = site.is_directory != true,
+            .names = site.is_directory != false};
+  }
+  // To open a file may mean to create it, or to truncate it.
+  return {.write = site.call.starts_with("open"), .names = true};
+}
+
 // A power loss then shows whether the failed call was taken for a success. A
 // crash shows the opposite mistake: a change whose sync has failed is still
 // there. The death comes either before a later call can repair the damage, or
@@ -52,27 +66,28 @@ FaultSpec Death(Draw* draw, std::string id, FaultKind kind, const Scenario& s) {
 std::vector<FaultSpec> IoError(Draw* draw, const std::string& id,
                                const Site& site, const Scenario& s) {
   constexpr Nanos kErrorLength = 100 * kMillisecond;
-  const Nanos delay = draw->Percent(60)
-                          ? draw->LogUniform(5 * kMillisecond, kErrorLength)
-                          : draw->Between(s.run.length / 8, s.run.length / 2);
+  const bool soon = draw->Percent(60);
+  const Nanos delay = soon ? draw->LogUniform(5 * kMillisecond, kErrorLength)
+                           : draw->Between(s.run.length / 8, s.run.length / 2);
   FaultSpec error = OnSameNode(id, FaultKind::kIoError, kErrorLength);
   if (site.file != ".") error.path = site.file;
-  if (site.is_read()) {
-    error.on = {.read = true};
-    return {error};
-  }
-  if (site.is_sync()) {
-    error.on = {.sync = true, .names = true};
-  } else {
-    error.on = {.write = true, .names = true};
-  }
-  const bool power = draw->Percent(65);
+  error.on = CallsAt(site);
+  if (site.is_read()) return {error};
+  // Only a sync fails in a way that the page cache hides. After other errors, a
+  // power loss may undo the mistakes that the program has made since.
+  const bool power = draw->Percent(site.is_sync() ? 65 : 30);
   FaultSpec death = OnSameNode(
       id + (power ? "-power" : "-crash"),
       power ? FaultKind::kPowerLoss : FaultKind::kCrash, DownTime(draw, s));
-  if (power) death.keep = 0;
+  if (power && draw->Percent(65)) death.keep = 0;
   Follows(error, FaultTrigger::Kind::kFault, delay, &death);
-  return {error, death};
+  if (soon || s.workload.clients == 0 || draw->Percent(40))
+    return {error, death};
+  // Further requests would write the lost pages again.
+  FaultSpec idle = OnSameNode(id + "-idle", FaultKind::kPause, delay);
+  idle.nodes = {Target::Of(Role::kClients)};
+  Follows(error, FaultTrigger::Kind::kFault, 0, &idle);
+  return {error, idle, death};
 }
 
 FaultSpec Stall(Draw* draw, std::string id, const Scenario& s) {
@@ -137,6 +152,35 @@ std::string PatternOf(Slice path) {
     path.remove_prefix(word.size());
   }
   return pattern;
+}
+
+bool Site::is_write() const {
+  constexpr Slice kWords[] = {"write", "truncate", "allocate",
+                              "copy",  "splice",   "sendfile"};
+  return absl::c_any_of(
+      kWords, [this](Slice word) { return absl::StrContains(call, word); });
+}
+
+std::optional<bool> IsDirectory(const std::string& file,
+                                const std::vector<Site>& all) {
+  if (file == ".") return true;
+  for (const Site& site : all) {
+    if (site.file.starts_with(file + "/")) return true;
+  }
+  for (const Site& site : all) {
+    if (site.file == file && site.is_write()) return false;
+  }
+  return std::nullopt;
+}
+
+bool PersistsChanges(const Site& sync, const std::vector<Site>& all) {
+  return absl::c_any_of(all, [&](const Site& other) {
+    const std::size_t slash = other.file.rfind('/');
+    const std::string directory =
+        slash == std::string::npos ? "." : other.file.substr(0, slash);
+    return other.changes_file() && !other.is_sync() &&
+           (other.file == sync.file || directory == sync.file);
+  });
 }
 
 std::string NameOf(const Site& site) {

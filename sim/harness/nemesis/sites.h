@@ -28,11 +28,23 @@ struct Site {
   // marks rare work, such as a compaction, whose syscalls are common ones.
   std::string message{};
   bool may_stall = true;
+  std::optional<bool> is_directory{};  // unset if no other site shows it
   bool operator==(const Site&) const = default;
 
   bool is_sync() const { return call.ends_with("sync"); }
   bool is_read() const { return call.find("read") != std::string::npos; }
+  // True if the call changes the contents or the size of a file.
+  bool is_write() const;
+  bool changes_file() const {
+    return message.empty() && file != "socket" && !is_read();
+  }
 };
+
+// What `all` shows about `file`, if anything.
+std::optional<bool> IsDirectory(const std::string& file,
+                                const std::vector<Site>& all);
+// True if one of `all` changes the file of `sync`, or a file in that directory.
+bool PersistsChanges(const Site& sync, const std::vector<Site>& all);
 
 // Replaces each word that has a digit by *: "wal/0a7-1.log" gives
 // "wal/*-*.log".

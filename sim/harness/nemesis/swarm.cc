@@ -148,7 +148,8 @@ void DrawDisk(std::uint64_t seed, bool beyond, const NemesisFacts& facts,
   }
 }
 
-// A limit on availability, latency or throughput was set for the user's load.
+// A limit on availability, latency or throughput was set for the user's load
+// and hardware.
 bool LimitsPerformance(const ExpectSpec& expect) {
   const ExpectSpec none;
   return expect.availability != none.availability ||
@@ -169,18 +170,35 @@ void EmphasizeOneOperation(swarm::Draw* draw, MixSpec* mix) {
       std::uint32_t(std::min<std::uint64_t>(2 * mix->total(), kMaxWeight));
 }
 
+// A client has only one call in flight. So it takes many to raise the
+// concurrency in a burst, or to keep requests coming while some are blocked.
+// The total rate stays the same.
+void SplitClients(const NemesisFacts& facts, WorkloadSpec* workload) {
+  const std::uint32_t factor = facts.max_clients / workload->clients;
+  if (factor < 2) return;
+  workload->clients *= factor;
+  // With a fixed pause, they would all call at the same moment.
+  NanosRange& think = workload->pace.think;
+  think = {0, (think.low + think.high) * factor};
+}
+
 void DrawLoad(std::uint64_t seed, const NemesisFacts& facts, Scenario* s) {
   WorkloadSpec& workload = s->workload;
   if (workload.clients == 0 || LimitsPerformance(s->expect)) return;
   swarm::Draw draw(seed, SwarmGroup::kWorkload);
   const Nanos length = s->run.length;
   const bool may_change = facts.has_shared_load && length >= kSecond;
-  if (draw.Percent(25) && may_change && workload.changes.empty()) {
+  const bool bursts =
+      draw.Percent(35) && may_change && workload.changes.empty();
+  if (bursts) {
     constexpr std::uint32_t kBursts = 3;
     const Nanos every = length / (kBursts + 1);
-    workload.changes = {{.at = draw.Between(every / 4, every),
-                         .load = Ppm(draw.Doubling(4, 16) * 1'000'000),
-                         .duration = draw.Between(every / 16, every / 4),
+    const Nanos at = draw.Between(every / 4, every);
+    const auto factor = Nanos(draw.Doubling(4, 16));
+    // Higher bursts are shorter, so that they at most double the cost of a run.
+    workload.changes = {{.at = at,
+                         .load = Ppm(factor * 1'000'000),
+                         .duration = draw.Between(every / 3, every) / factor,
                          .every = every,
                          .times = kBursts}};
   }
@@ -197,15 +215,20 @@ void DrawLoad(std::uint64_t seed, const NemesisFacts& facts, Scenario* s) {
   // A few bytes never split a page, fill a log segment or span two sectors.
   if (shape.Percent(40) && facts.max_value_size > 0 && !workload.max_value_size)
     workload.max_value_size = shape.Doubling(1024, facts.max_value_size);
-  if (shape.Percent(35) && facts.has_shared_load)
-    EmphasizeOneOperation(&shape, &workload.mix);
+  swarm::Draw mix(seed, SwarmGroup::kWorkload, 3);
+  if (mix.Percent(35) && facts.has_shared_load)
+    EmphasizeOneOperation(&mix, &workload.mix);
+  swarm::Draw clients(seed, SwarmGroup::kWorkload, 4);
   // A slow node blocks its clients, so it takes many to keep requests coming.
   // They share the pace of one client, and cost little.
-  if (draw.Percent(70) && facts.max_pinned_per_node > 0 &&
+  if (clients.Percent(70) && facts.max_pinned_per_node > 0 &&
       s->cluster.nodes > 1 && !workload.pinned_clients) {
     workload.pinned_clients = facts.max_pinned_per_node * s->cluster.nodes;
     workload.clients += *workload.pinned_clients;
   }
+  if ((clients.Percent(25) || bursts) &&
+      workload.pinned_clients.value_or(0) == 0)
+    SplitClients(facts, &workload);
 }
 
 FaultsSpec DrawFaults(std::uint64_t seed, bool beyond,
@@ -244,7 +267,7 @@ Scenario DrawWorldSwarm(const Scenario& base, std::uint64_t seed,
   Scenario s = base;
   if (choice.adjust) choice.adjust(&s);
   s.seed = seed;
-  if (base.network == NetworkSpec{}) {
+  if (base.network == NetworkSpec{} && !LimitsPerformance(s.expect)) {
     s.network = DrawLinks({seed, Purpose("world-swarm.network")});
   }
   if (base.clocks == ClockSpec{}) {
@@ -253,17 +276,22 @@ Scenario DrawWorldSwarm(const Scenario& base, std::uint64_t seed,
     s.clocks.offset = {-offset, offset};
   }
   const NemesisFacts facts = SystemOf(s).NemesisFactsOf(s);
+  const DiskDevice device = s.disk.device;
   if (facts.has_sites) DrawDisk(seed, choice.beyond, facts, &s.disk);
+  if (LimitsPerformance(s.expect)) s.disk.device = device;
   if (base.faults == FaultsSpec{}) {
     s.faults = DrawFaults(seed, choice.beyond, facts, s);
   }
   const WorkloadSpec given = s.workload;
   DrawLoad(seed, facts, &s);
-  const std::uint32_t clients = s.workload.clients;
+  const WorkloadSpec drawn = s.workload;
   if (choice.adjust) choice.adjust(&s);
-  // A number of clients from the command line leaves no room for more.
-  if (s.workload.clients != clients) {
+  // A number of clients or a pace from the command line leaves no room for more
+  // clients.
+  if (s.workload.clients != drawn.clients || s.workload.pace != drawn.pace) {
+    s.workload.clients = given.clients;
     s.workload.pinned_clients = given.pinned_clients;
+    s.workload.pace = given.pace;
   }
   return s;
 }

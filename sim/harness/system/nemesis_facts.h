@@ -38,6 +38,8 @@ struct NemesisFacts {
   std::uint64_t max_value_size = 0;
   // The swarm may add up to this many pinned clients for each node.
   std::uint32_t max_pinned_per_node = 0;
+  // Otherwise it may divide the load among up to this many clients.
+  std::uint32_t max_clients = 0;
 };
 
 }  // namespace wringer::sim

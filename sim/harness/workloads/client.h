@@ -33,6 +33,8 @@ class Client {
   virtual absl::Status Prepare() { return absl::OkStatus(); }
   // Makes an operation of the load, and records it in the history.
   virtual void Execute(const Operation& op) = 0;
+  // Follows the last of these operations, unless the client is killed first.
+  virtual void Finish() {}
 
   // Makes one request of WorkloadPlan::pings, to see whether the system
   // serves. It must not overwrite any data of the load.

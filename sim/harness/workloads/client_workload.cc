@@ -184,6 +184,7 @@ void ClientWorkload::StartLoadClient(NodeId client) {
       Think(client, slowdown);
       worker->Execute(generator_.Next(&randoms_.at(client)));
     }
+    if (!clients_.Aborted()) worker->Finish();
     --running_;
   });
 }

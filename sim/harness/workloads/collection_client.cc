@@ -197,6 +197,10 @@ void CollectionClient::Use(DataType type, bool writes, Phase phase) {
   }
 }
 
+void CollectionClient::CatchUp() {
+  if (next_offset_ > 0) Read(DataType::kLog, Phase::kRecovery).IgnoreError();
+}
+
 absl::Status CollectionClient::FinalRead(DataType type) {
   if (type == DataType::kLock) return absl::OkStatus();
   if (type != DataType::kQueue) return Read(type, Phase::kFinal);

@@ -51,6 +51,9 @@ class CollectionClient {
 
   // Makes one operation of the load. The lock ignores `writes`.
   void Use(reports::DataType type, bool writes, reports::Phase phase);
+  // If this client has read from the log, it reads the rest. The final reads
+  // have new clients, which cannot show that a consumer's position is broken.
+  void CatchUp();
   // Reads everything, or drains the queue. Does nothing for the lock.
   absl::Status FinalRead(reports::DataType type);
   // Adds something, or acquires and releases a new lock.

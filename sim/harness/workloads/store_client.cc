@@ -45,6 +45,7 @@ class StoreClient final : public Client {
 
   absl::Status Prepare() override { return store_.Prepare(); }
   void Execute(const Operation& op) override;
+  void Finish() override { collections_.CatchUp(); }
   absl::Status Ping(Request request) override {
     return request == Request::kGet ? PingRead() : PingWrite();
   }
@@ -261,13 +262,20 @@ void StoreClient::UseLists() {
     numbers.insert(random_.Below(workload_.keys.count));
   }
   // If all transactions took equally long, none would span several others.
-  const Nanos max_pause = random_.Below(kSlowTransactionEvery) == 0
-                              ? workload_.pace.think.high / 2
-                              : 0;
-  ListTransaction txn = NewTransaction();
+  // One that spanned many would make them queue up behind its locks.
+  const Nanos think = workload_.pace.think.high;
+  const Nanos max_pause =
+      random_.Below(kSlowTransactionEvery) == 0
+          ? std::min(think / 2, 3 * think / workload_.roaming_clients())
+          : 0;
+  // The lists are chosen now, so that others may change them before their turn.
+  std::vector<std::pair<std::string, std::uint64_t>> steps;
   for (const std::uint64_t number : numbers) {
     const std::uint64_t use = random_.Below(5);  // read, both, or append
-    const std::string key = NextList(number, use >= 2);
+    steps.emplace_back(NextList(number, use >= 2), use);
+  }
+  ListTransaction txn = NewTransaction();
+  for (const auto& [key, use] : steps) {
     if (use <= 2) txn.Read(key, 0);
     if (use >= 2) txn.Append(key, 0);
     if (max_pause > 0) runtime_.Sleep(random_.Between(0, max_pause));

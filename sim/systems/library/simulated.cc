@@ -210,6 +210,7 @@ NemesisFacts LibrarySystem::NemesisFactsOf(const Scenario& scenario) const {
   facts.has_sites = true;
   facts.has_shared_load = parts_.store != nullptr;
   facts.max_pinned_per_node = parts_.store ? 4 : 0;
+  facts.max_clients = parts_.store ? 12 : 0;
   return facts;
 }
 

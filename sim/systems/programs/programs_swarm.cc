@@ -38,6 +38,18 @@ void DrawOptions(std::uint64_t seed, Scenario* s) {
   }
 }
 
+// One command may hide the effects of another, or of a fault: a compaction
+// removes the evidence, or a cleanup writes lost pages again. Without clients,
+// the commands are the load.
+void DisableSomeCommands(std::uint64_t seed, Scenario* s) {
+  if (s->workload.clients == 0) return;
+  Draw draw(seed, SwarmGroup::kOptions, 1);
+  for (CommandSpec& command : s->own.As<ProgramsSpec>().commands) {
+    if (command.at.phase == CommandTime::Phase::kRandom && draw.Percent(30))
+      command.copies = 0;
+  }
+}
+
 bool Spares(const GuestSpec& row, FaultKind kind) {
   return (RoleOf(row) != NodeRole::kServer &&
           InfoOf(kind).breaks != FaultClass::kPartition) ||
@@ -163,6 +175,9 @@ void FinishProgramsSwarm(std::uint64_t seed, const DrawnFaults& faults,
     if (aim->site.phase == Site::Phase::kFirstStart)
       s->own.As<ProgramsSpec>().sync_before_load = false;
   }
+  // It is not known which command leads to a site of the load.
+  if (!faults.aim || faults.aim->site.phase == Site::Phase::kFirstStart)
+    DisableSomeCommands(seed, s);
   if (faults.drawn) {
     ReplaceDrivers(seed, s);
     SpareNodes(seed, s);

@@ -93,12 +93,13 @@ class ProgramsSystem final : public GuestSystem, public NamesNodes {
     facts.has_connections = facts.has_sites = facts.has_shared_load = true;
     facts.independent_every = 8;  // a run costs seconds, so aim more of them
     const std::optional<GuestClientSpec>& client = Programs(scenario).client;
-    if (client && client->protocol != "command")
+    // A command client is a process, which a built-in one is not.
+    const bool built_in = client && client->protocol != "command";
+    if (built_in) {
       facts.max_value_size = 64 << 10;
-    if (CanPinClients(scenario)) {
-      // A command client is a process, which a built-in one is not.
-      facts.max_pinned_per_node = client->protocol == "command" ? 1 : 16;
+      facts.max_clients = 24;
     }
+    if (CanPinClients(scenario)) facts.max_pinned_per_node = built_in ? 16 : 1;
     return facts;
   }
 

@@ -49,7 +49,7 @@ run = { length = "2s", settle = "200ms" }
 name = "run.sh"
 text = '''
 if [ -e changed ]; then sync constant changed; fi
-while sleep 0.3; do echo "process $$ begins a compaction"; echo x > changed; done
+while sleep 0.3; do echo "process $$ begins a compaction"; echo x > changed; echo merged; echo "info $$"; echo "info $$ and more"; done
 '''
 [[guests]]
 nodes = ["n1"]
@@ -169,6 +169,8 @@ class Swarm(Scenarios):
         scenario = self.write("talks.toml", TALKS)
         drawn = "".join(self.drawn(scenario, seed) for seed in range(1, 25))
         self.assertIn('log = "begins a compaction"', drawn)
+        self.assertIn('log = "merged"', drawn)
+        self.assertNotIn('log = "info"', drawn)
         self.assertIn('call = "fsync", file = "changed"', drawn)
         self.assertNotIn('file = "constant"', drawn)
 
@@ -229,6 +231,38 @@ class Swarm(Scenarios):
         self.assertEqual(values(), {"yes", "no"})
         self.assertEqual(values("--set", "options.rewrite.value=no"), {"no"})
 
+    def with_clients(self, *words):
+        scenario = self.scenario(more=RandomCommands.COMMAND % "true" + '\n[client]\nprotocol = "redis"\nport = 1\n'
+                                 '[workload]\nclients = 3\npace = "closed 10ms"')
+        # These seeds have independent faults, and need no probe run.
+        return [tomllib.loads(self.drawn(scenario, seed, *words)) for seed in range(8, 328, 8)]
+
+    def test_some_seeds_disable_a_command_unless_it_is_the_load(self):
+        def copies(drawn):
+            return {scenario["commands"][0]["copies"] for scenario in drawn}
+        self.assertEqual(copies(self.with_clients()), {0, 1})
+        self.assertEqual(copies(self.with_clients("--set", "commands.tidy.copies=1")), {1})
+        self.assertEqual(copies(self.with_clients("--set", "workload.clients=0")), {1})
+
+    def test_some_seeds_have_more_and_slower_clients_unless_either_is_fixed(self):
+        def loads(*words):
+            drawn = self.with_clients("--set", "workload.pinned_clients=0", *words)
+            return {(scenario["workload"]["clients"], scenario["workload"]["pace"]) for scenario in drawn}
+        self.assertEqual(loads(), {(3, "closed 10ms"), (24, "closed 0s..160ms")})
+        self.assertEqual(loads("--set", "workload.clients=4"), {(4, "closed 10ms")})
+        self.assertEqual(loads("--set", "workload.pace=closed 7ms"), {(3, "closed 7ms")})
+
+    def test_a_fixed_value_size_changes_nothing_else(self):
+        usual, fixed = ([scenario["workload"] | {"max_value_size": 0} for scenario in self.with_clients(*words)]
+                        for words in ([], ["--set", "workload.max_value_size=10B"]))
+        self.assertEqual(fixed, usual)
+
+    def test_a_limit_on_performance_keeps_the_hardware(self):
+        def hardware(*words):
+            return {json.dumps([scenario["network"], scenario["disk"]["device"]]) for scenario in self.with_clients(*words)}
+        self.assertGreater(len(hardware()), 5)
+        self.assertEqual(len(hardware("--set", "expect.latency.p99=1s")), 1)
+
     def test_spared_nodes_get_no_faults(self):
         spared = '[[guests]]\nnodes = ["n3"]\nrun = "exec sleep 999"\nspare_from = ["*"]'
         scenario = self.scenario(more=spared)
@@ -244,6 +278,12 @@ class RandomCommands(Scenarios):
     def test_they_recur_and_may_fail(self):
         output = self.run_with(0, "", more=self.COMMAND % "test {node} = n1")
         self.assertRegex(output, r"tidy succeeded in \d+ of \d+ attempts")
+
+    def test_only_they_can_be_disabled(self):
+        disabled = self.COMMAND % "echo WRINGER always false it ran >&2" + "\ncopies = 0"
+        self.run_with(0, "", more=disabled)
+        timed = disabled.replace('"random"\nevery = "200ms"', '"1s"')
+        self.assertIn('copies = 0 requires at = "random"', self.run_with(2, "", more=timed))
 
     def test_a_sweep_does_not_pass_if_one_never_succeeds(self):
         done = house.wringer("sweep", self.scenario(more=self.COMMAND % "typo"), "--seeds", "1..2", "--out", self.results)

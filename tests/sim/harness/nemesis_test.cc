@@ -94,10 +94,47 @@ TEST(Sites, ErrorsHitLaterCallsOfATaskAndPrecedeBothKindsOfDeath) {
                    /*round=*/1, /*from=*/0, Cluster(1));
     ASSERT_GE(faults.size(), 2u);
     counts.insert(faults[0].trigger.count);
-    deaths.insert(faults[1].kind);
+    deaths.insert(faults[faults[1].kind == FaultKind::kPause ? 2 : 1].kind);
   }
   EXPECT_EQ(counts, (std::set<std::uint64_t>{1, 2, 3}));
   EXPECT_EQ(deaths, (std::set{FaultKind::kCrash, FaultKind::kPowerLoss}));
+}
+
+TEST(Sites, OnlyTheKindOfCallAtTheSiteFails) {
+  const std::vector<Site> all = {{Site::Phase::kLoad, "pwrite64", "db/a", 9}};
+  const auto failing = [&](const char* call, const char* file) {
+    Site site{Site::Phase::kLoad, call, file, 9};
+    site.is_directory = IsDirectory(file, all);
+    Draw draw(1, SwarmGroup::kSites);
+    return DrawStrike(&draw, "site", site, /*round=*/1, 0, Cluster(1))[0].on;
+  };
+  EXPECT_EQ(failing("pwrite64", "db/a"), IoCalls{.write = true});
+  EXPECT_EQ(failing("fsync", "db/a"), IoCalls{.sync = true});
+  EXPECT_EQ(failing("rename", "db/a"), IoCalls{.names = true});
+  EXPECT_EQ(failing("fsync", "db"), IoCalls{.names = true});
+  EXPECT_EQ(failing("fsync", "unknown"),
+            (IoCalls{.sync = true, .names = true}));
+}
+
+TEST(Sites, ClientsMayPauseFromAnErrorUntilTheDeath) {
+  const auto pauses = [](std::uint32_t clients) {
+    Scenario s = Cluster(1);
+    s.workload.clients = clients;
+    int count = 0;
+    for (std::uint64_t seed = 0; seed < 100; ++seed) {
+      Draw draw(seed, SwarmGroup::kSites);
+      const auto faults =
+          DrawStrike(&draw, "site", {Site::Phase::kLoad, "fsync", "a", 50},
+                     /*round=*/1, /*from=*/0, s);
+      if (faults[1].kind != FaultKind::kPause) continue;
+      ++count;
+      EXPECT_EQ(faults[1].nodes, std::vector{Target::Of(Role::kClients)});
+      EXPECT_EQ(faults[1].duration->low, faults[2].trigger.after);
+    }
+    return count;
+  };
+  EXPECT_GT(pauses(3), 10);
+  EXPECT_EQ(pauses(0), 0);
 }
 
 TEST(Sites, TheFirstRunAtAFrequentSiteAlreadyHasAnIoError) {
@@ -208,6 +245,45 @@ TEST(Patterns, NodesDieEarlyInAPartition) {
     });
   }
   EXPECT_GE(seeds, 5);
+}
+
+TEST(Patterns, AllNodesButAnIsolatedOneRestart) {
+  int seeds = 0;
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+    const auto faults = DrawPatterns(seed, kFacts, {}, Cluster(5));
+    seeds += std::ranges::any_of(faults, [&](const FaultSpec& cut) {
+      if (cut.partition.isolate.empty() || cut.trigger.at == 0) return false;
+      std::set<NodeId> restarted;
+      for (const FaultSpec& death : faults) {
+        const Nanos after = death.trigger.at - cut.trigger.at;
+        if (StopsNodes(death.kind) && after > 0 &&
+            after + death.duration->low < cut.duration->low &&
+            death.nodes[0].kind == Target::Kind::kNode) {
+          restarted.insert(death.nodes[0].node);
+        }
+      }
+      return restarted.size() == 4 &&
+             !restarted.contains(cut.partition.isolate[0].node);
+    });
+  }
+  EXPECT_GE(seeds, 15);
+}
+
+TEST(Patterns, SyncsWithChangesToLoseFailMostOften) {
+  std::vector<Site> sites = {{Site::Phase::kLoad, "fsync", "constant", 1},
+                             {Site::Phase::kLoad, "fsync", "db", 1}};
+  for (std::uint64_t i = 1; i <= 10; ++i) {
+    sites.push_back(
+        {Site::Phase::kLoad, "write", "db/" + std::to_string(i), i});
+  }
+  std::map<std::string, int> errors;
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    for (const FaultSpec& f : DrawPatterns(seed, kFacts, sites, Cluster(1))) {
+      errors[f.trigger.file] += f.kind == FaultKind::kIoError;
+    }
+  }
+  EXPECT_GT(errors["constant"], 0);
+  EXPECT_GT(errors["db"], 4 * errors["constant"]);
 }
 
 TEST(Patterns, RareSyncsFailMoreOftenThanRareWrites) {

@@ -192,6 +192,11 @@ void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                          "commands before and after the load run one at a time",
                          "remove `copies`, or write at = \"0s\"");
     }
+    if (command.copies == 0 && !random) {
+      diagnostics->Error(path + ".copies",
+                         "copies = 0 requires at = \"random\"",
+                         "remove `copies`, or the whole command");
+    }
     if (random && absl::StrContains(WithOptions(scenario, command.run),
                                     kReportsPlaceholder)) {
       diagnostics->Error(path + ".run",

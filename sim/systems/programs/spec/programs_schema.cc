@@ -194,9 +194,10 @@ const Table& CommandTable() {
        Value<Count32, &S::copies>(
            "copies",
            "number of concurrent copies, during the load only; {copy} is the "
-           "copy's number, starting at 1",
+           "copy's number, starting at 1; 0 disables a command with at = "
+           "\"random\"",
            "4")
-           .Between(1, 64),
+           .Between(0, 64),
        Value<Maybe<DurationCodec>, &S::timeout>(
            "timeout",
            "kill the command after this time, including retries; unset: it "

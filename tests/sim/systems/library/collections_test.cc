@@ -1,6 +1,7 @@
 // The set, counter and log workloads against a C++ server with planted bugs.
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <numeric>
@@ -228,6 +229,49 @@ TEST_P(Collections, StaleReadsFailOnlyIfReadsMustBeFresh) {
 TEST_P(Collections, BothKindsOfOperationMustRecover) {
   EXPECT_TRUE(FailsWith(Bug::kStopsWrites, "liveness/"));
   EXPECT_TRUE(FailsWith(Bug::kRefusesReads, "liveness/"));
+}
+
+// Notes its calls on the log: 'a' for an append, and 'r' for a read.
+class Consumer final : public Store {
+ public:
+  Consumer(Node* node, std::string* calls) : client_(node), calls_(*calls) {}
+
+  absl::StatusOr<std::string> Get(Slice, bool) override { return ""; }
+  absl::Status Put(Slice, Slice) override { return absl::OkStatus(); }
+  absl::StatusOr<std::int64_t> AppendToLog(Slice key,
+                                           std::int64_t value) override {
+    calls_ += 'a';
+    return client_.AppendToLog(key, value);
+  }
+  absl::StatusOr<sim::LogEntries> ReadLog(Slice key,
+                                          std::int64_t from) override {
+    calls_ += 'r';
+    return client_.ReadLog(key, from);
+  }
+
+ private:
+  Client client_;
+  std::string& calls_;
+};
+
+TEST(Log, EachConsumerOfTheLoadReadsToTheEnd) {
+  std::deque<std::string> clients;
+  EXPECT_EQ(Simulation("log")
+                .Servers(1, [](Node& node) { Server(&node, Bug::kNone).Run(); })
+                .StoreClients(6,
+                              [&](Node& node, const std::vector<NodeId>&) {
+                                return std::make_unique<Consumer>(
+                                    &node, &clients.emplace_back());
+                              })
+                .FirstFailure(1,
+                              "network.latency = '100us'\n"
+                              "workload.mix = { get = 0, put = 0, log = 1 }\n"
+                              "faults.timeline = [{ at = '1s', do = 'crash', "
+                              "node = 'n1', for = '100ms' }]\n"),
+            "");
+  std::erase_if(clients, [](const auto& calls) { return calls.size() < 30; });
+  EXPECT_GE(clients.size(), 6u);
+  for (const std::string& calls : clients) EXPECT_EQ(calls.back(), 'r');
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, Collections,

@@ -309,13 +309,16 @@ TEST(Search, OnlyAPinnedClientSeesWhatATroubledNodeDoesNext) {
         absl::StrCat("pace = 'closed 20ms', keys.count = 2", pinned), kHarmless,
         6, 2);
   };
-  EXPECT_EQ(with(", pinned_clients = 0"), "");
+  // The swarm would divide fewer clients into so many that n2 keeps one.
+  EXPECT_EQ(with(", clients = 7, pinned_clients = 0"), "");
   EXPECT_TRUE(Has(with(", clients = 4, pinned_clients = 2"), "safety/"));
   EXPECT_TRUE(Has(with(""), "safety/"));  // the swarm adds them
 }
 
 TEST(Search, TheSwarmAddsBursts) {
-  constexpr char kSlow[] = "clients = 1, pace = 'closed 50ms'";
+  // With a pinned client, the swarm adds no others.
+  constexpr char kSlow[] =
+      "clients = 2, pinned_clients = 1, pace = 'closed 100ms'";
   EXPECT_TRUE(
       Has(FirstFailure(Bug::kDropsUnderLoad, kSlow, kHarmless, 24), "safety/"));
   EXPECT_EQ(
