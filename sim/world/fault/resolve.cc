@@ -175,9 +175,19 @@ Nodes AsNodes(const std::vector<Target>& targets) {
 }
 
 std::string Join(const std::vector<Target>& targets) {
+  constexpr std::size_t kMaxListedClients = 8;  // more are a range: "c1..c51"
   std::string text;
-  for (const Target& target : targets) {
-    absl::StrAppend(&text, text.empty() ? "" : " ", NodeName(target.node));
+  for (std::size_t i = 0; i < targets.size(); ++i) {
+    const NodeId first = targets[i].node;
+    absl::StrAppend(&text, text.empty() ? "" : " ", NodeName(first));
+    std::size_t end = i + 1;
+    while (IsClient(first) && end < targets.size() &&
+           targets[end].node.value() == first.value() + (end - i)) {
+      ++end;
+    }
+    if (end - i <= kMaxListedClients) continue;
+    i = end - 1;
+    absl::StrAppend(&text, "..", NodeName(targets[i].node));
   }
   return text.empty() ? "no node" : text;
 }

@@ -100,6 +100,16 @@ TEST(Resolve, IsolateCutsFromReplicasAndConfigServiceNotFromClients) {
   EXPECT_EQ(r.target, "n2 | the rest");
 }
 
+TEST(Resolve, ManyConsecutiveClientsAreARange) {
+  FakeTarget cluster;
+  FaultSpec fault = Timed("p", FaultKind::kPartition, 0);
+  fault.partition.sides = {{Target::Node(N(1))}, {Target::Node(N(2))}};
+  for (std::uint32_t i = 1; i <= 12; ++i)
+    fault.partition.sides[i > 2].push_back(Target::Node(C(i)));
+  EXPECT_EQ(Resolve(fault, cluster, kNoNode, 1).target,
+            "n1 c1 c2 | n2 c3..c12");
+}
+
 TEST(Resolve, OneWayCutsOneWay) {
   FakeTarget cluster;
   FaultSpec fault = Timed("p", FaultKind::kPartition, 0);
