@@ -264,7 +264,7 @@ TEST(Log, EachConsumerOfTheLoadReadsToTheEnd) {
                                     &node, &clients.emplace_back());
                               })
                 .FirstFailure(1,
-                        "run = { length = '2s', settle = '2s' }\n"
+                              "run = { length = '2s', settle = '2s' }\n"
                               "network.latency = '100us'\n"
                               "workload.mix = { get = 0, put = 0, log = 1 }\n"
                               "faults.timeline = [{ at = '1s', do = 'crash', "
