@@ -238,6 +238,7 @@ RunRecord Campaign::RecordOfDeath(const JobResult& result) const {
   RunRecord record = Blank(*plan_.At(result.job));
   record.verdict = RunVerdict::kFailed;
   record.real_ns = result.real_ns;
+  record.cpu_ns = result.cpu_ns;
   const WorkerFailure death = DeathOf(result);
   record.violation = death.signature.violation;
   record.rule = death.signature.rule;

@@ -307,11 +307,15 @@ bool WorkerPool::TakeAnswer(Worker& worker, JobResult* result) {
   return true;
 }
 
+std::int64_t WorkerPool::Worker::JobCpuNanos() const {
+  return CpuNanos(pid) - started_cpu_ns + DescendantCpuNanos(pid);
+}
+
 bool WorkerPool::Hangs(const Worker& worker, std::int64_t real_ns) const {
   const std::int64_t limit = options_.job_real_ns;
   if (real_ns <= limit) return false;
+  if (worker.JobCpuNanos() >= limit) return true;
   const std::int64_t cpu_ns = CpuNanos(worker.pid) - worker.started_cpu_ns;
-  if (cpu_ns + DescendantCpuNanos(worker.pid) >= limit) return true;
   const std::int64_t ready_ns =
       cpu_ns + QueuedNanos(worker.pid) - worker.started_queued_ns;
   // The worker mostly runs or waits for a CPU. If it is in an endless loop, its
@@ -323,6 +327,7 @@ bool WorkerPool::Hangs(const Worker& worker, std::int64_t real_ns) const {
 bool WorkerPool::Overdue(Worker& worker, JobResult* result) {
   if (!worker.overdue_ns && Hangs(worker, result->real_ns)) {
     worker.overdue_ns = result->real_ns;
+    worker.overdue_cpu_ns = worker.JobCpuNanos();
     worker.flags->overdue = true;
   }
   const bool hung = worker.overdue_ns.has_value();
@@ -333,6 +338,7 @@ bool WorkerPool::Overdue(Worker& worker, JobResult* result) {
   if ((!hung || explains) && !fat) return false;
   ReadErrors(worker);
   result->fate = hung ? JobFate::kHung : JobFate::kOutOfMemory;
+  result->cpu_ns = hung ? worker.overdue_cpu_ns : worker.JobCpuNanos();
   result->output = std::move(worker.stderr_text);
   Kill(worker);
   return true;
@@ -343,6 +349,7 @@ void WorkerPool::CollectExit(Worker& worker, JobResult* result) {
   int status = 0;
   ::waitpid(worker.pid, &status, 0);
   result->fate = worker.overdue_ns ? JobFate::kHung : JobFate::kCrashed;
+  result->cpu_ns = worker.overdue_cpu_ns;
   result->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
   result->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
   result->output = std::move(worker.stderr_text);

@@ -39,6 +39,9 @@ struct JobResult {
   int exit_code = 0;   // if kCrashed by an exit
   int worker = 0;      // workers are numbered from 0
   std::int64_t real_ns = 0;
+  // If kHung or kOutOfMemory: the CPU time that the worker and its living
+  // descendants had used when the job exceeded the limit.
+  std::int64_t cpu_ns = 0;
 };
 
 // True if the worker died of a SIGKILL or SIGTERM that the pool did not send.
@@ -104,6 +107,10 @@ class WorkerPool {
     std::shared_ptr<OverdueFlags> flags;
     // The real time of the job when it was told that it is overdue.
     std::optional<std::int64_t> overdue_ns;
+    std::int64_t overdue_cpu_ns = 0;  // its CPU time at that moment
+
+    // The CPU time of the current job, with that of living descendants.
+    std::int64_t JobCpuNanos() const;
   };
 
   void Start(Worker& worker);

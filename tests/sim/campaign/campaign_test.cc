@@ -98,6 +98,8 @@ TEST(Campaign, CrashHangAndMemoryBlowUpAreFindingsWithTheirSeed) {
   EXPECT_EQ(received.by_seed[2].rule, "engine/x.cc a < b");
   EXPECT_EQ(received.by_seed[4].violation, "engine/hang");
   EXPECT_EQ(received.by_seed[6].violation, "engine/memory");
+  EXPECT_GT(received.by_seed[4].cpu_ns, 0);
+  EXPECT_GT(received.by_seed[6].cpu_ns, 0);
   EXPECT_EQ(campaign.tally().passed(), 5u);
   EXPECT_EQ(Recorded(*results), received.by_seed);
 }
@@ -297,6 +299,7 @@ TEST(WorkerPool, AnOverdueJobCanExplainItsHang) {
   ASSERT_EQ(results.size(), 2u);
   EXPECT_EQ(results[0].fate, JobFate::kHung);
   EXPECT_EQ(HangExplanation(results[0]), "it spins");
+  EXPECT_GT(results[0].cpu_ns, 0);
   EXPECT_EQ(results[1].output, "in time");
   EXPECT_EQ(HangExplanation(results[1]), "");
   EXPECT_FALSE(JobIsOverdue());
