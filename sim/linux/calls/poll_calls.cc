@@ -15,11 +15,6 @@ namespace wringer::sim::guest {
 namespace {
 
 constexpr std::uint64_t kMaxPolled = 1 << 20;
-// A loop that only polls would make a million calls in a simulated second.
-// After this many idle calls, a poll without a timeout waits a little.
-constexpr int kIdleCallsBeforeWait = 20;
-constexpr Nanos kIdleWaitStep = 50 * kMicrosecond;
-constexpr Nanos kLongestIdleWait = 10 * kMillisecond;
 
 Nanos MillisecondTimeout(int milliseconds) {
   return milliseconds < 0 ? kNever : milliseconds * kMillisecond;
@@ -33,10 +28,7 @@ Nanos TimeoutAt(const Thread& thread, std::uint64_t address) {
 // No descriptor is ready. Returns 0 after the timeout.
 Outcome AwaitAny(Thread& thread, std::vector<Thread::Awaited> awaited,
                  Nanos timeout) {
-  const Nanos excess = thread.idle_calls - kIdleCallsBeforeWait;
-  const bool idles = timeout == 0 && excess > 0;
-  thread.SetTimeout(idles ? std::min(excess * kIdleWaitStep, kLongestIdleWait)
-                          : timeout);
+  thread.SetTimeout(timeout == 0 ? IdleWait(thread.idle_calls) : timeout);
   if (thread.HasSignal()) return thread.Interrupt(false);
   if (thread.Expired()) {
     thread.call.idle = timeout == 0;

@@ -183,6 +183,7 @@ class Kernel {
   void Resume(Thread& thread, int signal = 0);
   bool IsOutOfTime();
   void Block(Thread& thread, Nanos deadline);
+  void Deschedule(Thread& thread, Nanos time);
   void Record(const Thread& thread, std::int64_t result);
   void FeedInputs();
   // Reaps all threads of a dying process, and tells those who wait for it.

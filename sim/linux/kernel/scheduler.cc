@@ -102,6 +102,12 @@ void Kernel::Block(Thread& thread, Nanos deadline) {
   thread.timeout.Set(deadline);
 }
 
+// The thread, which is not in a syscall, sleeps for `time` or until a signal.
+void Kernel::Deschedule(Thread& thread, Nanos time) {
+  thread.call.interruptible = true;
+  Block(thread, clock_.Monotonic() + time);
+}
+
 void Kernel::TakeTurn() {
   turn_ = {};
   if (paused_ || (IsOutOfTime() && run_.sampler->done())) return;
@@ -217,10 +223,17 @@ bool Kernel::Serve(Thread& thread) {
   } else if (run_.audited) {
     Record(thread, thread.tracee.Run());
   }
+  const bool would_block = outcome.kind == Outcome::Kind::kReturn &&
+                           outcome.result == -EAGAIN &&
+                           !thread.call.has_blocked;
+  const Nanos wait = would_block ? IdleWait(thread.eagain_calls++) : 0;
+  if (!would_block && !thread.call.idle) thread.eagain_calls = 0;
   thread.idle_calls = thread.call.idle ? thread.idle_calls + 1 : 0;
   thread.in_call = false;
   thread.call = {.number = number};
-  return !thread.tracee.ended();
+  if (thread.tracee.ended()) return false;
+  if (wait > 0) Deschedule(thread, wait);
+  return wait == 0;
 }
 
 bool Kernel::IsOutOfTime() {
@@ -275,8 +288,7 @@ bool Kernel::WatchComputation(Thread& thread, SpinWatch* watch) {
     Charge(thread, clock_.Collect());
     thread.spin_sleep =
         std::clamp(2 * thread.spin_sleep, kFirstSpinSleep, kLongestSpinSleep);
-    thread.call.interruptible = true;
-    Block(thread, clock_.Monotonic() + thread.spin_sleep);
+    Deschedule(thread, thread.spin_sleep);
     return false;
   }
   if (finding == SpinWatch::Finding::kEndless) {

@@ -12,6 +12,9 @@ namespace {
 
 // Linux wakes a sleeper this much too late (timer slack).
 constexpr Nanos kTimerSlack = 50 * kMicrosecond;
+constexpr int kAttemptsBeforeWait = 20;
+constexpr Nanos kIdleWaitStep = 50 * kMicrosecond;
+constexpr Nanos kMaxIdleWait = 10 * kMillisecond;
 // The kernel turns this result into EINTR, or repeats the call.
 constexpr std::int64_t kRestartCall = -512;
 constexpr SignalSet kIgnoredByDefault = SignalBit(SIGCHLD) | SignalBit(SIGURG) |
@@ -19,6 +22,11 @@ constexpr SignalSet kIgnoredByDefault = SignalBit(SIGCHLD) | SignalBit(SIGURG) |
                                         SignalBit(SIGCONT);
 
 }  // namespace
+
+Nanos IdleWait(int attempts) {
+  return std::clamp<Nanos>((attempts - kAttemptsBeforeWait) * kIdleWaitStep, 0,
+                           kMaxIdleWait);
+}
 
 Thread::Thread(Kernel* owner, Process* member_of, const Tracee& real)
     : kernel(*owner),

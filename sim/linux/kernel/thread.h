@@ -122,12 +122,18 @@ struct Thread {
   bool may_have_signal = false;  // if false, nobody has sent it one
   int last_signal = 0;           // that was delivered to it
   int idle_calls = 0;            // in a row
+  int eagain_calls = 0;          // in a row, apart from idle calls
   std::uint64_t clear_child_tid = 0;
   int nice = 0;  // only reported; it does not affect the schedule
   Nanos cpu_time = 0;
   Nanos spin_sleep = 0;          // the last one, since the last trapped call
   std::int64_t spin_effort = 0;  // see SpinWatch
 };
+
+// How long a nonblocking call waits if it finds nothing to do, after this many
+// unsuccessful attempts. It is 0 at first, and then grows. Otherwise a polling
+// loop would make a million calls per simulated second.
+Nanos IdleWait(int attempts);
 
 // The argument of rt_sigaction.
 struct SignalAction {

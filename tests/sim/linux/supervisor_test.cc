@@ -196,6 +196,31 @@ print(time.monotonic_ns())')";
             first.audit.full_digest());
 }
 
+// A second has room for a million syscalls.
+TEST(GuestPolling, ALoopWithoutSuccessSlowsDown) {
+  for (const char* attempt :
+       {"select.select([idle], [], [], 0)", "idle.recv(1)", "full.send(b'x')",
+        "select.select([idle], [], [], 0); idle.recv(1)"}) {
+    GuestCluster cluster(1, {{}});
+    EXPECT_EQ(cluster.Shell(kN1, absl::StrCat(R"sh(/usr/bin/python3 -BSc "
+import select, socket, time
+listener = socket.create_server(('127.0.0.1', 0))
+idle, full = (socket.create_connection(listener.getsockname()) for _ in 'ab')
+idle.setblocking(False)
+full.setblocking(False)
+while select.select([], [full], [], 0.1)[1]: full.send(bytes(1 << 20))
+count, end = 0, time.monotonic() + 1
+while time.monotonic() < end and count < 1000:
+    count += 1
+    try: )sh",
+                                              attempt, R"sh(
+    except BlockingIOError: pass
+print(100 < count < 1000)")sh")),
+              "True\n")
+        << attempt;
+  }
+}
+
 TEST(GuestDeterminism, NeverPreemptsALoopThatMakesProgress) {
   GuestCluster cluster(1, {{}}, WithPrograms());
   EXPECT_EQ(cluster.Shell(kN1, Program("compute")),
