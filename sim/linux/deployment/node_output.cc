@@ -32,7 +32,7 @@ void NodeOutput::Add(Nanos at, Slice line, bool keep) {
   constexpr std::size_t kLastLineBytes = 300;
   constexpr Nanos kMaxGapInBurst = 100 * kMillisecond;
   if (keep) kept_.emplace_back(at, line);
-  if (line.empty()) return;
+  if (line.empty() || (lines_of_process_ > 0 && at < last_at_)) return;
   crash_.Add(at, line);
   ++lines_of_process_;
   if (at - std::exchange(last_at_, at) > kMaxGapInBurst) lines_of_burst_ = 0;

@@ -29,6 +29,7 @@ class OutputPipe final : public VirtualFile {
     const std::string bytes = from.Gather(thread, 0, from.size);
     if (bytes.empty() && from.size > 0) return -EFAULT;
     kernel_.run().audit.AddBytes(bytes);
+    written_at_ = kernel_.runtime()->busy_until();
     for (const char byte : bytes) {
       if (byte != '\n') line_ += byte;
       if (byte == '\n' || line_.size() == kLongestLine) EndLine();
@@ -45,7 +46,7 @@ class OutputPipe final : public VirtualFile {
  private:
   void EndLine() {
     kernel_.run().on_line({.command = command_,
-                           .at = kernel_.runtime()->busy_until(),
+                           .at = written_at_,
                            .is_stderr = is_stderr_,
                            .text = std::exchange(line_, {})});
   }
@@ -54,6 +55,7 @@ class OutputPipe final : public VirtualFile {
   const Command command_;
   const bool is_stderr_;
   std::string line_;
+  Nanos written_at_ = 0;  // of the last byte
 };
 
 // A regular file, because the libraries that write it call ftruncate and

@@ -326,7 +326,9 @@ void Supervisor::ConnectCallbacks() {
     if (run_ended_ && options_.on_line) return options_.on_line(line);
     const std::uint64_t number = last_notice_ + 1;
     pending_lines_[number] = line;
-    Post(line.command.node, line.at, [this, number] {
+    // A line without a newline arrives when its stream closes, after `line.at`.
+    const NodeId node = line.command.node;
+    Post(node, Of(node).node.runtime->busy_until(), [this, number] {
       const auto pending = pending_lines_.extract(number);
       if (options_.on_line) options_.on_line(pending.mapped());
     });

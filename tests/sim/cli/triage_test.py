@@ -81,6 +81,11 @@ class Buckets(Triage):
         scenario = self.shell("sleep 1; echo 'Error loading a plugin'; echo 'Bad file format'; exit 1")
         self.assertIn("exited with code 1 after printing: Bad file format", self.verdict(scenario)["violations"][0]["summary"])
 
+    def test_a_line_without_a_newline_names_a_halt_only_if_it_is_the_newest(self):
+        for script in "printf starting >&2; echo no manifest", "printf starting; echo no manifest >&2", "echo starting; printf 'no manifest' >&2":
+            scenario = self.shell(f"sleep 1; {script}; exit 1")
+            self.assertIn("after printing: no manifest", self.verdict(scenario)["violations"][0]["summary"])
+
     def test_a_farewell_or_an_earlier_process_does_not_name_a_halt(self):
         scenario = self.shell("sleep 1; echo index is out of order; echo Shutting down...; exit 1")
         self.assertIn("after printing: index is out of order", self.verdict(scenario)["violations"][0]["summary"])
