@@ -100,7 +100,9 @@ Slice SourceLocation(Slice text) {
 }
 
 std::string CrashTemplate(Slice message) {
-  std::string pattern = LogTemplate(message);
+  // A long message arrives truncated, at a point that depends on its numbers.
+  constexpr std::size_t kMaxPatternBytes = 200;
+  std::string pattern = LogTemplate(message).substr(0, kMaxPatternBytes);
   // Line numbers change with unrelated edits. So they count only if the message
   // is the same for every place: it has no text, or it is Rust's.
   const Slice location = SourceLocation(message);

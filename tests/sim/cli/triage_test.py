@@ -86,6 +86,10 @@ class Buckets(Triage):
             scenario = self.shell(f"sleep 1; {script}; exit 1")
             self.assertIn("after printing: no manifest", self.verdict(scenario)["violations"][0]["summary"])
 
+    def test_the_numbers_in_a_long_message_do_not_change_its_bucket(self):
+        scenario = self.shell(f"sleep 1; echo bad offset $(coin && echo 7 || echo 70000) {'see the manual ' * 30}; exit 1")
+        self.assertEqual(len(self.sweep_json(scenario, "--seeds", "1..8")[1]["kinds"]), 1)
+
     def test_a_farewell_or_an_earlier_process_does_not_name_a_halt(self):
         scenario = self.shell("sleep 1; echo index is out of order; echo Shutting down...; exit 1")
         self.assertIn("after printing: index is out of order", self.verdict(scenario)["violations"][0]["summary"])
