@@ -14,6 +14,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "reports/history/utf8.h"
 #include "sim/campaign/worker_pool.h"
 #include "sim/cli/errors.h"
 
@@ -73,11 +74,51 @@ int& OutError() {
   return error;
 }
 
+// True once a command has got a style with colours.
+bool& UsesColor() {
+  static bool uses = false;
+  return uses;
+}
+
+// Any output may quote a program under test. This escapes everything that a
+// terminal would act on, except newlines, tabs and, if allowed, colours. Valid
+// JSON stays valid.
+std::string SafeForTerminal(Slice text, bool keeps_colors) {
+  std::string safe;
+  safe.reserve(text.size());
+  while (!text.empty()) {
+    std::size_t size = std::max<std::size_t>(1, reports::Utf8Length(text));
+    const char first = text.front();
+    const std::size_t end = keeps_colors && text.substr(0, 2) == "\033["
+                                ? text.find_first_not_of("0123456789;", 2)
+                                : Slice::npos;
+    if (end != Slice::npos && text[end] == 'm') {
+      size = end + 1;
+      safe.append(text.data(), size);
+    } else if (first == '\n' || first == '\t' || first == '\x7f' ||
+               (first >= ' ' && first <= '~')) {
+      safe += first;
+    } else {
+      std::string shown = reports::PrintableText(text.substr(0, size));
+      if (size > 1 && shown.starts_with("\\x")) shown.replace(0, 2, "\\u00");
+      safe += shown;
+    }
+    text.remove_prefix(size);
+  }
+  return safe;
+}
+
+void WriteToStderr(Slice bytes) {
+  std::fflush(stdout);
+  std::fwrite(bytes.data(), 1, bytes.size(), stderr);
+}
+
 }  // namespace
 
 reports::Style StyleFor(const CommonOptions& common, int fd) {
   reports::Style style;
   style.color = ColorFor(common.color, fd);
+  UsesColor() |= style.color;
   style.ascii = common.ascii || !Utf8Locale();
   style.width = WidthFor(fd);
   return style;
@@ -107,12 +148,13 @@ void StatusLine::Show(const std::string& line) {
   const int widest = reports::Style().width;
   const int columns = Columns(STDERR_FILENO);
   const int width = columns == 0 ? widest : std::min(columns, widest);
-  Err(absl::StrCat(kErase, reports::Clip(line, std::size_t(width))));
+  WriteToStderr(kErase);
+  Err(reports::Clip(line, std::size_t(width)));
   drawn_ = true;
 }
 
 void StatusLine::Clear() {
-  if (std::exchange(drawn_, false)) Err(kErase);
+  if (std::exchange(drawn_, false)) WriteToStderr(kErase);
 }
 
 std::string ClockText(std::int64_t ns) {
@@ -125,9 +167,10 @@ std::string ClockText(std::int64_t ns) {
 
 void Out(Slice text) {
   if (!text.empty()) RememberOutput();
+  const std::string safe = SafeForTerminal(text, UsesColor());
   errno = 0;
-  const std::size_t written = std::fwrite(text.data(), 1, text.size(), stdout);
-  const bool arrived = std::fflush(stdout) == 0 && written == text.size();
+  const std::size_t written = std::fwrite(safe.data(), 1, safe.size(), stdout);
+  const bool arrived = std::fflush(stdout) == 0 && written == safe.size();
   if (!arrived && OutError() == 0) OutError() = errno != 0 ? errno : EIO;
 }
 
@@ -158,10 +201,7 @@ int CodeAfterOutput(int code) {
   return sim::kToolFailed;
 }
 
-void Err(Slice text) {
-  std::fflush(stdout);
-  std::fwrite(text.data(), 1, text.size(), stderr);
-}
+void Err(Slice text) { WriteToStderr(SafeForTerminal(text, UsesColor())); }
 
 int Complain(Slice message, Slice help) {
   // A message that ends with its own advice knows better than the caller.
@@ -174,7 +214,7 @@ int Complain(Slice message, Slice help) {
   error.message = std::string(message);
   error.help = std::string(help);
   RememberError(std::move(error));
-  Err(absl::StrCat("error: ", message, "\n"));
+  Err(absl::StrCat("error: ", SafeForTerminal(message, false), "\n"));
   if (!help.empty()) Err(absl::StrCat("  = help: ", help, "\n"));
   return sim::kUsage;
 }

@@ -58,6 +58,7 @@ void OnInterrupt(int signal);
 // Installs OnInterrupt for Ctrl-C and SIGTERM.
 void CatchInterrupts();
 
+// Both escape control characters, other than those of a style from StyleFor.
 void Out(Slice text);  // to stdout, flushed
 void Err(Slice text);  // to stderr
 // Prints the header of a command that makes runs: build, scenario and seed,

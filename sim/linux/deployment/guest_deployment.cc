@@ -190,7 +190,11 @@ void GuestDeployment::OnLine(const guest::OutputLine& line) {
   const NodeId node = line.command.node;
   Log(node, line.text);
   output_[node].Add(line.at, line.text, !run_options_.keep_in.empty());
-  if (const std::optional<Assertion> assertion = FindAssertion(line.text)) {
+  if (std::optional<Assertion> assertion = FindAssertion(line.text)) {
+    const std::string name = reports::PrintableText(assertion->name);
+    const std::string detail = reports::PrintableText(assertion->detail);
+    assertion->name = name;
+    assertion->detail = detail;
     Assert(*assertion, node);
   }
   OnLogLine(line);
@@ -242,8 +246,8 @@ void GuestDeployment::OnExit(const guest::CommandExit& exit) {
 }
 
 void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {
-  const std::string what =
-      absl::StrCat(crash.program, " died of ", SignalName(crash.signal));
+  const std::string what = absl::StrCat(reports::PrintableText(crash.program),
+                                        " died of ", SignalName(crash.signal));
   std::string why =
       what + AfterLine(output_[crash.node].LastWords(world().now()));
   Log(crash.node, absl::StrCat(kOwnLinePrefix, what));

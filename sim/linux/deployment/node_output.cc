@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "reports/history/utf8.h"
 #include "sim/harness/logs/log_summary.h"
 #include "sim/world/core/event.h"
 
@@ -70,7 +71,8 @@ std::string NodeOutput::ReasonForExit(Nanos now) const {
 std::string NodeOutput::Tail() const {
   if (last_.empty()) return "\n    (no output)";
   std::string text;
-  for (const std::string& line : last_) absl::StrAppend(&text, "\n    ", line);
+  for (const std::string& line : last_)
+    absl::StrAppend(&text, "\n    ", reports::PrintableText(line));
   return text;
 }
 
