@@ -425,7 +425,7 @@ class Guests {
   // For each process with one thread, unless that waits for a connection, an
   // event or a child: "pause < rotate_log < main".
   virtual std::vector<std::string> BlockedProcesses(NodeId node) const = 0;
-  // The host's id of a process that is in the node's namespaces, for nsenter.
+  // The host's id of a process that is in the node's namespaces, for setns.
   virtual int HostPid(NodeId node) const = 0;
   // The variables that the node's commands get, as "NAME=value".
   virtual std::vector<std::string> Environment(NodeId node) const = 0;

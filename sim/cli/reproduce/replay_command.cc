@@ -11,6 +11,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
+#include "reports/history/utf8.h"
 #include "sim/campaign/capsule.h"
 #include "sim/campaign/worker_pool.h"
 #include "sim/cli/commands.h"
@@ -85,6 +86,19 @@ bool WarnOfHost(const sim::Scenario& capsule) {
     Err(absl::StrCat("warning: ", change, "\n"));
   }
   return !changes.empty();
+}
+
+// A capsule may come from anybody, and chooses what its programs can see.
+void ListExposedPaths(const sim::Scenario& scenario) {
+  const sim::RunsOnHost* const host = sim::HostSystemOf(scenario);
+  if (host == nullptr) return;
+  std::string paths;
+  for (const std::string& path : host->ExposedPaths(scenario)) {
+    absl::StrAppend(&paths, " ", ShellQuoted(reports::PrintableText(path)));
+  }
+  if (paths.empty()) return;
+  Err(absl::StrCat("note: the programs can read these host paths:", paths,
+                   "\n"));
 }
 
 // Returns kHeld if the run is the same as the capsule's run. Otherwise prints
@@ -207,6 +221,7 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   }
   if (!IsWhole(*scenario, options)) return sim::kUsage;
   OutRunHead(common, options.scenario, *scenario, seed);
+  ListExposedPaths(*scenario);
   if (checked) WarnOfBuild(*scenario->capsule);
   const bool other_host = checked && WarnOfHost(*scenario);
   const std::int64_t began = sim::HostNanos();

@@ -1,7 +1,12 @@
 #include "sim/cli/run/guest_debugging.h"
 
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <sched.h>
 #include <signal.h>
 #include <spawn.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -39,7 +44,7 @@ std::vector<char*> Pointers(Strings& words) {
 
 // Runs a program on our terminal, and waits for it. Ctrl-C reaches only that
 // program. Returns false if it cannot be started.
-bool RunInForeground(Strings words, char** environment) {
+bool RunInForeground(Strings words) {
   sigset_t none, keyboard;
   ::sigemptyset(&none);
   ::sigemptyset(&keyboard);
@@ -54,7 +59,7 @@ bool RunInForeground(Strings words, char** environment) {
   pid_t child = 0;
   const int error =
       ::posix_spawnp(&child, words[0].c_str(), nullptr, &attributes,
-                     Pointers(words).data(), environment);
+                     Pointers(words).data(), environ);
   while (error == 0 && ::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
   }
   ::signal(SIGINT, on_interrupt);
@@ -77,9 +82,57 @@ bool RunGdb(const sim::StoppedNode& node) {
     words[2] = root + process.executable;
     words.insert(words.end(), {"-iex", "set sysroot " + root});
   }
-  if (RunInForeground(words, environ)) return true;
+  if (RunInForeground(words)) return true;
   Complain("cannot start gdb", "apt-get install gdb");
   return false;
+}
+
+constexpr int kCannotEnter = 125;
+
+// Waits for a child, and returns false if it could not enter the node.
+bool HasEntered(pid_t child) {
+  int status = 0;
+  while (child > 0 && ::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  return child > 0 &&
+         !(WIFEXITED(status) && WEXITSTATUS(status) == kCannotEnter);
+}
+
+// Moves this process into the namespaces of a node. That grants all
+// capabilities there, with which the node's shell could make the host's
+// directories writable. So it keeps only the right to use the node's files.
+bool EnterNode(int host_pid) {
+  const int directory =
+      ::open(absl::StrCat("/proc/", host_pid, "/cwd").c_str(), O_PATH);
+  if (::setns(int(::syscall(SYS_pidfd_open, host_pid, 0)),
+              CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC |
+                  CLONE_NEWNET | CLONE_NEWPID) != 0 ||
+      ::fchdir(directory) != 0) {
+    return false;
+  }
+  for (int one = 0; ::prctl(PR_CAPBSET_READ, one) >= 0; ++one) {
+    if (one != CAP_DAC_OVERRIDE && ::prctl(PR_CAPBSET_DROP, one) != 0)
+      return false;
+  }
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+         ::syscall(SYS_close_range, 3, ~0u, 0) == 0;
+}
+
+// Runs in a child of this process. Only its own child is in the node's PID
+// namespace.
+[[noreturn]] void BecomeShell(int host_pid, char** environment) {
+  if (!EnterNode(host_pid)) ::_exit(kCannotEnter);
+  if (const pid_t shell = ::fork(); shell != 0) {
+    ::_exit(HasEntered(shell) ? 0 : kCannotEnter);
+  }
+  sigset_t none;
+  ::sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  ::signal(SIGINT, SIG_DFL);
+  ::execle("/bin/bash", "bash", "--norc", static_cast<char*>(nullptr),
+           environment);
+  ::execle("/bin/sh", "sh", static_cast<char*>(nullptr), environment);
+  ::_exit(kCannotEnter);
 }
 
 bool RunShell(const sim::StoppedNode& node) {
@@ -92,23 +145,19 @@ bool RunShell(const sim::StoppedNode& node) {
   if (const char* terminal = std::getenv("TERM")) {
     environment.push_back(absl::StrCat("TERM=", terminal));
   }
-  Strings words = {"nsenter", "--target", absl::StrCat(node.host_pid),
-                   "--user",  "--mount",  "--uts",
-                   "--ipc",   "--net",    "--pid",
-                   "--root",  "--wd",     "--preserve-credentials",
-                   "/bin/sh"};
-  if (::access(absl::StrCat("/proc/", node.host_pid, "/root/bin/bash").c_str(),
-               X_OK) == 0) {
-    words.back() = "/bin/bash";
-    words.push_back("--norc");
-  }
-  if (RunInForeground(words, Pointers(environment).data())) return true;
-  Complain("cannot start nsenter", "apt-get install util-linux");
+  const auto on_interrupt = ::signal(SIGINT, SIG_IGN);
+  const pid_t child = ::fork();
+  if (child == 0) BecomeShell(node.host_pid, Pointers(environment).data());
+  const bool entered = HasEntered(child);
+  ::signal(SIGINT, on_interrupt);
+  if (entered) return true;
+  Complain(absl::StrCat("cannot start a shell on ", NodeName(node.id)),
+           "its image needs /bin/bash or /bin/sh");
   return false;
 }
 
 // Guests see the current directory under another name.
-std::string HostPath(Slice path) {
+std::string ShownPath(Slice path) {
   return absl::ConsumePrefix(&path, "/project/") ? absl::StrCat("./", path)
                                                  : std::string(path);
 }
@@ -121,7 +170,7 @@ std::string StopText(const sim::StoppedRun& run) {
       absl::StrAppend(&text, "  ", NodeName(node.id), " ", process.program,
                       " (process ", process.pid, ")\n    stacks  ",
                       process.stacks_file, "\n    core    gdb ",
-                      ShellQuoted(HostPath(process.executable)), " ",
+                      ShellQuoted(ShownPath(process.executable)), " ",
                       ShellQuoted(process.core_file), "\n");
     }
   }

@@ -116,6 +116,10 @@ class RunsOnHost {
   // One sentence for each of these things that is different here and now.
   virtual std::vector<std::string> HostChanges(
       const Scenario& capsule) const = 0;
+  // The real files and directories of this machine that a run would let its
+  // programs read, sorted. Runs nothing.
+  virtual std::vector<std::string> ExposedPaths(
+      const Scenario& scenario) const = 0;
 
  protected:
   ~RunsOnHost() = default;

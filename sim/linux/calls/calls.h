@@ -64,6 +64,11 @@ void TrackPath(Thread& thread);
 // an image.
 void NoteHostPath(const Thread& thread, StringSet HostUse::* part,
                   const std::string& path);
+// The same for a file that will be read for a capsule or a bundle. `status` is
+// the guest's file. A container can move a mount and put files of its own at
+// that path, so this checks that the host has the same file there.
+void NoteHostFile(const Thread& thread, StringSet HostUse::* part,
+                  const std::string& path, const struct stat& status);
 // Updates the times of a file that has just been created or truncated, even to
 // its old size.
 void NoteRewrite(Kernel& kernel, const std::string& path);
@@ -92,6 +97,11 @@ Outcome DenyOtherIds(Thread& thread, Outcome outcome);
 // aligned to sectors. ext4 rejects such a transfer with EINVAL; tmpfs does not.
 bool IsMisalignedDirectIo(const OpenFile& file, const Transfer& transfer,
                           std::uint64_t position);
+
+// True if the file that the thread means by `path` is on a read-only mount, as
+// those of the host are. Linux lets programs use sockets and FIFOs there.
+bool IsOnReadOnlyMount(const Thread& thread, int folder,
+                       const std::string& path);
 
 // True if the sockaddr at `address` names a Unix socket in a directory of the
 // host.

@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
@@ -16,6 +17,7 @@
 #include "sim/linux/calls/internet_socket.h"
 #include "sim/linux/calls/proc_files.h"
 #include "sim/linux/kernel/closed_files.h"
+#include "sim/linux/tracer/host_io.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -60,18 +62,6 @@ Outcome ChangeName(Thread& thread, const std::string& guest_path,
   return NotePathError(thread, guest_path, result);
 }
 
-// CallReader follows symbolic links from the root of the host. So it would miss
-// a change whose path leads into the data directory through an absolute one.
-bool IsHiddenFromMirror(const Kernel& kernel, const std::string& path) {
-  if (kernel.data() == nullptr) return false;
-  const std::string folder = path.substr(0, path.rfind('/') + 1);
-  const std::optional<struct stat> meant = kernel.sandbox().Stat(folder);
-  if (!meant || kernel.data()->Find(*meant) == nullptr) return false;
-  struct stat seen{};
-  ::stat(kernel.sandbox().HostPath(folder).c_str(), &seen);
-  return KeyOf(seen) != KeyOf(*meant);
-}
-
 // The arguments kPaths are the paths that the call changes. If kAt, the
 // descriptor of its directory comes before each.
 template <bool kAt, std::size_t... kPaths>
@@ -83,10 +73,6 @@ Outcome ChangeNamesIn(Thread& thread) {
     const int folder = kAt ? thread.int_arg(argument - 1) : AT_FDCWD;
     old_path =
         std::exchange(path, GuestPath(thread, folder, thread.arg(argument)));
-    if (IsHiddenFromMirror(thread.kernel, path)) {
-      return thread.Unsupported(
-          "a directory change through an absolute symbolic link", EIO);
-    }
   }
   return ChangeName(thread, path, old_path);
 }
@@ -114,6 +100,10 @@ Outcome OpenFifo(Thread& thread, std::size_t at, int flags) {
   Call& call = thread.call;
   const bool waits = (flags & (O_NONBLOCK | O_PATH)) == 0;
   if (call.items_done == 0) {
+    if (IsOnReadOnlyMount(thread, at == 1 ? thread.int_arg(0) : AT_FDCWD,
+                          thread.tracee.ReadPath(thread.arg(at)))) {
+      return thread.Refuse("open of a FIFO on the host", EACCES);
+    }
     call.result = thread.tracee.RunAs(
         SYS_openat, {at == 1 ? thread.arg(0) : std::uint64_t(AT_FDCWD),
                      thread.arg(at), std::uint64_t(flags | O_NONBLOCK)});
@@ -160,9 +150,11 @@ Outcome Open(Thread& thread) {
     return ChangeName(thread, path);
   }
   const std::int64_t result = NotePathError(thread, path, thread.tracee.Run());
-  if (result >= 0 &&
-      IsFileOfHost(thread, OpenFile(thread, int(result)).status)) {
-    NoteHostPath(thread, &HostUse::opened, GuestPath(thread, int(result), ""));
+  if (result < 0) return result;
+  if (const OpenFile file(thread, int(result));
+      IsFileOfHost(thread, file.status)) {
+    NoteHostFile(thread, &HostUse::opened, GuestPath(thread, int(result), ""),
+                 file.status);
   }
   return result;
 }
@@ -416,6 +408,13 @@ std::string GuestPath(const Thread& thread, int folder, std::uint64_t path) {
   return GuestPath(thread, folder, thread.tracee.ReadPath(path));
 }
 
+bool IsOnReadOnlyMount(const Thread& thread, int folder,
+                       const std::string& path) {
+  const Descriptor file(OpenAsThread(thread.tracee.id(), folder, path, true));
+  struct statvfs mount;
+  return ::fstatvfs(file.get(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
+}
+
 std::int64_t NotePathError(Thread& thread, const std::string& path,
                            std::int64_t result) {
   if (result == -EROFS) thread.Refuse(absl::StrCat("write to ", path), EROFS);
@@ -443,11 +442,11 @@ void NoteCode(Thread& thread, const CodeMapping& mapping) {
       thread.kernel.sandbox().Stat(mapping.path);
   if (!status) return;
   if (IsFileOfHost(thread, *status)) {
-    NoteHostPath(thread, &HostUse::opened, mapping.path);
+    NoteHostFile(thread, &HostUse::opened, mapping.path, *status);
     // A container can replace its files, or mount others over them.
     const Container* const container = thread.kernel.sandbox().container();
     thread.kernel.run().random_devices.Patch(
-        thread.tracee, mapping,
+        thread.kernel.sandbox(), thread.tracee, mapping,
         container == nullptr
             ? ""
             : absl::StrCat(container->root, " ", status->st_size, " ",

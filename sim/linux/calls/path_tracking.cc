@@ -84,6 +84,18 @@ void NoteHostPath(const Thread& thread, StringSet HostUse::* part,
   (thread.kernel.run().audit.host_use().*part).insert(std::move(guest_path));
 }
 
+void NoteHostFile(const Thread& thread, StringSet HostUse::* part,
+                  const std::string& path, const struct stat& status) {
+  HostUse& use = thread.kernel.run().audit.host_use();
+  std::string guest_path = thread.kernel.sandbox().GuestPathOf(path);
+  if (guest_path.empty() || (use.*part).contains(guest_path)) return;
+  struct stat on_host;
+  if (::stat(use.view.RealPath(guest_path).c_str(), &on_host) == 0 &&
+      KeyOf(on_host) == KeyOf(status)) {
+    (use.*part).insert(std::move(guest_path));
+  }
+}
+
 void TrackPath(Thread& thread) {
   using enum PathArgument::Form;
   using enum PathArgument::Use;

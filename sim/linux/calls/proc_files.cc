@@ -63,12 +63,11 @@ std::optional<ProcEntry> ParseProcPath(const Thread& thread, Slice path) {
   return entry;
 }
 
-// The path by which the supervisor reaches the real file.
-std::string RealProcPath(const Kernel& kernel, const ProcEntry& entry,
-                         Slice name) {
-  return kernel.sandbox().HostPath(absl::StrCat(
-      kRealProcFolder, "/", entry.pid,
-      entry.tid == 0 ? "" : absl::StrCat("/task/", entry.tid), "/", name));
+// The node's path of the real file.
+std::string RealProcPath(const ProcEntry& entry, Slice name) {
+  return absl::StrCat(kRealProcFolder, "/", entry.pid,
+                      entry.tid == 0 ? "" : absl::StrCat("/task/", entry.tid),
+                      "/", name);
 }
 
 // Generates the files of one process or thread.
@@ -116,7 +115,7 @@ class ProcessFiles {
 
  private:
   std::string Real(Slice name) const {
-    return ReadText(RealProcPath(reader_.kernel, entry_, name));
+    return reader_.kernel.sandbox().Read(RealProcPath(entry_, name));
   }
 
   static std::string KeepLines(const std::string& text,
@@ -249,12 +248,15 @@ bool IsPassedThrough(Slice name) {
 Outcome OpenText(Thread& thread, const std::string& text, int flags) {
   const std::string path = absl::StrCat(kExchangeFolder, "/generated");
   const Sandbox& sandbox = thread.kernel.sandbox();
-  if (!WriteText(sandbox.HostPath(path), text).ok()) return -ENOMEM;
+  sandbox.Remove(path);  // a guest may have taken the name
+  const Descriptor file = sandbox.Open(path, O_WRONLY | O_CREAT | O_EXCL, 0666);
+  if (::write(file.get(), text.data(), text.size()) != ssize_t(text.size()))
+    return -ENOMEM;
   std::strcpy(sandbox.page().scratch, path.c_str());
   const std::int64_t result = thread.tracee.RunAs(
       SYS_open, {kScratchAddress,
                  std::uint64_t(flags & (O_ACCMODE | O_CLOEXEC | O_DIRECTORY))});
-  ::unlink(sandbox.HostPath(path).c_str());
+  sandbox.Remove(path);
   return result;
 }
 
@@ -277,7 +279,7 @@ std::optional<Outcome> OpenProcFile(Thread& thread, const std::string& path,
     return text ? std::optional(OpenText(thread, *text, flags)) : std::nullopt;
   }
   const auto exists = [&](Slice name) {
-    return ::access(RealProcPath(kernel, *entry, name).c_str(), F_OK) == 0;
+    return kernel.sandbox().Stat(RealProcPath(*entry, name)).has_value();
   };
   if (IsPassedThrough(entry->name)) return std::nullopt;
   if (!exists(absl::StartsWith(entry->name, "fdinfo/") ? entry->name : "")) {
@@ -290,26 +292,11 @@ std::optional<Outcome> OpenProcFile(Thread& thread, const std::string& path,
     const std::string shared = "/proc/" + entry->name;
     text = GenerateSystemFile(kernel, shared);
     if (!text && kernel.sandbox().Stat(shared)) {
-      text = ReadText(kernel.sandbox().HostPath(shared));
+      text = kernel.sandbox().Read(shared);
     }
   }
   if (text) return OpenText(thread, *text, flags);
   return thread.Refuse(absl::StrCat("/proc/PID/", entry->name), ENOENT);
-}
-
-std::optional<struct stat> StatOfDescriptorLink(const Thread& thread,
-                                                const std::string& path) {
-  Slice number = path;
-  const std::optional<ProcEntry> entry =
-      ParseProcPath(thread, absl::ConsumePrefix(&number, "/dev/fd/")
-                                ? absl::StrCat("/proc/self/fd/", number)
-                                : path);
-  struct stat status;
-  if (!entry || ::stat(RealProcPath(thread.kernel, *entry, entry->name).c_str(),
-                       &status) != 0) {
-    return std::nullopt;
-  }
-  return status;
 }
 
 }  // namespace wringer::sim::guest

@@ -37,9 +37,6 @@ std::string MountTable(bool detailed);
 // A descriptor keeps the text that the file had when it was opened.
 std::optional<Outcome> OpenProcFile(Thread& thread, const std::string& path,
                                     int flags);
-// The file to which a link in /proc/PID/fd leads; nothing for any other path.
-std::optional<struct stat> StatOfDescriptorLink(const Thread& thread,
-                                                const std::string& path);
 
 }  // namespace wringer::sim::guest
 

@@ -166,11 +166,7 @@ bool NamesSocketOfHost(const Thread& thread, std::uint64_t address) {
   const std::string path =
       thread.tracee.ReadPath(address + offsetof(sockaddr_un, sun_path));
   if (path.empty()) return false;  // abstract names belong to the node
-  const Sandbox& sandbox = thread.kernel.sandbox();
-  const std::string full = GuestPath(thread, AT_FDCWD, path);
-  const std::optional<struct stat> status = sandbox.Stat(full);
-  return status && sandbox.NumberOfDevice(status->st_dev) == 0 &&
-         !sandbox.GuestPathOf(full).empty();
+  return IsOnReadOnlyMount(thread, AT_FDCWD, path);
 }
 
 void AddSocketCalls(CallTable* table) {

@@ -18,7 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/hash.h"
 #include "sim/linux/calls/calls.h"
-#include "sim/linux/calls/proc_files.h"
+#include "sim/linux/tracer/host_io.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -285,7 +285,8 @@ off_t ListingPosition(Slice name) {
 // The real order depends on the file system, and on the history of the copy. So
 // entries are listed by the hash of their name. The real descriptor keeps the
 // last hash, which stays valid if files are removed between two calls.
-Outcome ListInFixedOrder(Thread& thread, int directory) {
+Outcome ListInFixedOrder(Thread& thread, const OpenFile& folder) {
+  const int directory = folder.copy.get();
   off_t position = ::lseek(directory, 0, SEEK_CUR);
   if (position < 0) return -errno;
   if (position == kEndOfListing) return 0;
@@ -298,8 +299,8 @@ Outcome ListInFixedOrder(Thread& thread, int directory) {
     if (next > position) left.emplace(next, entry->d_name);
   }
   ::closedir(real);
-  NoteHostPath(thread, &HostUse::listed,
-               GuestPath(thread, thread.int_arg(0), ""));
+  NoteHostFile(thread, &HostUse::listed,
+               GuestPath(thread, thread.int_arg(0), ""), folder.status);
   std::string bytes;
   for (; !left.empty(); left.erase(left.begin())) {
     const auto& [next, name] = *left.begin();
@@ -329,7 +330,7 @@ Outcome ListFolder(Thread& thread) {
   const OpenFile folder(thread, thread.int_arg(0));
   if (S_ISDIR(folder.status.st_mode) &&
       thread.kernel.sandbox().NumberOfDevice(folder.status.st_dev) == 0) {
-    return ListInFixedOrder(thread, folder.copy.get());
+    return ListInFixedOrder(thread, folder);
   }
   const std::int64_t size = thread.tracee.Run();
   struct stat listed = folder.status;
@@ -360,9 +361,9 @@ Outcome ReadLink(Thread& thread) {
       !absl::StartsWith(target, "socket:[")) {
     return size;
   }
-  const std::optional<struct stat> status = StatOfDescriptorLink(
-      thread, GuestPath(thread, has_folder ? thread.int_arg(0) : AT_FDCWD,
-                        thread.arg(has_folder ? 1 : 0)));
+  const std::optional<struct stat> status = StatAsThread(
+      thread.tracee.id(), has_folder ? thread.int_arg(0) : AT_FDCWD,
+      thread.tracee.ReadPath(thread.arg(has_folder ? 1 : 0)));
   if (!status) return size;
   const std::string replaced =
       absl::StrCat(target.substr(0, target.find('[') + 1),

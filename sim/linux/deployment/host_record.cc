@@ -81,7 +81,7 @@ std::string FileChange(const std::string& line, const guest::HostView& view) {
   const std::pair<Slice, std::string> parts =
       absl::StrSplit(line, absl::MaxSplits(' ', 1));
   const std::string& path = parts.second;
-  const std::string real = view.RealPath(path);
+  const std::string real = view.Location(path);
   if (parts.first == kMissingWord) {
     return IsPresent(view, path) ? real + " did not exist in the recorded run"
                                  : "";
@@ -146,6 +146,25 @@ std::vector<std::string> ChangesSince(const HostSpec& host,
   return changes;
 }
 
+std::vector<std::string> RealPathsOf(const std::vector<std::string>& paths,
+                                     const guest::HostView& view) {
+  StringSet all;
+  for (const std::string& path : paths) {
+    std::error_code error;
+    const std::string real =
+        std::filesystem::canonical(view.RealPath(path), error);
+    if (!error) all.insert(real);
+  }
+  std::vector<std::string> outermost;
+  for (const std::string& path : all) {
+    const auto contains = [&](const std::string& directory) {
+      return directory == "/" || guest::IsAtOrUnder(path, directory);
+    };
+    if (std::ranges::none_of(outermost, contains)) outermost.push_back(path);
+  }
+  return outermost;
+}
+
 CallComparison CompareAudits(const guest::Audit& first,
                              const guest::Audit& second) {
   constexpr std::size_t kEqualCallsShown = 3;
@@ -176,7 +195,8 @@ absl::Status KeepNode(const std::string& folder, NodeId node, Slice log,
   std::error_code error;  // the writes report what went wrong
   std::filesystem::create_directories(disk == nullptr ? folder : path, error);
   WR_RETURN_IF_ERROR(WriteText(path + ".log", log));
-  return disk == nullptr ? absl::OkStatus() : WriteState(*disk, path);
+  return disk == nullptr ? absl::OkStatus()
+                         : WriteState(WithoutPrivileges(*disk), path);
 }
 
 }  // namespace wringer::sim

@@ -19,6 +19,11 @@ HostSpec HostSpecOf(const guest::Audit& audit);
 std::vector<std::string> ChangesSince(const HostSpec& host,
                                       const guest::HostView& view);
 
+// Where these guest paths lead on this machine, sorted. Leaves out those that
+// do not exist or are inside another.
+std::vector<std::string> RealPathsOf(const std::vector<std::string>& paths,
+                                     const guest::HostView& view);
+
 CallComparison CompareAudits(const guest::Audit& first,
                              const guest::Audit& second);
 

@@ -295,7 +295,8 @@ const ElfFunction* SymbolTable::At(std::uint64_t offset) const {
   return offset - function.offset < function.size ? &function : nullptr;
 }
 
-const SymbolTable& SymbolCache::Of(const std::string& path) {
+const SymbolTable& SymbolCache::Of(const Descriptor& file) {
+  const std::string path = OwnDescriptorPath(file.get());
   struct stat status{};
   struct statfs file_system{};
   ::stat(path.c_str(), &status);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "engine/base/slice.h"
+#include "sim/linux/host/descriptor.h"
 
 namespace wringer::sim::guest {
 
@@ -53,7 +54,7 @@ class SymbolTable {
 class SymbolCache {
  public:
   // The result lives as long as the cache.
-  const SymbolTable& Of(const std::string& path);
+  const SymbolTable& Of(const Descriptor& file);
 
  private:
   StringMap<std::unique_ptr<SymbolTable>> tables_;

@@ -11,6 +11,7 @@
 
 #include "absl/strings/strip.h"
 #include "engine/base/slice.h"
+#include "sim/linux/tracer/host_io.h"
 
 namespace wringer::sim::guest {
 
@@ -30,7 +31,14 @@ struct HostView {
   std::string project{};  // what kProjectDirectory shows; may be empty
   std::string root{};     // if set, this tree replaces the whole host
 
-  std::string RealPath(const std::string& path) const {
+  // The links of `root` lead to its own files, and never to the host's. So with
+  // a root, the result is resolved, and "" if there is no such file. `follow`
+  // applies to a link in the last component.
+  std::string RealPath(const std::string& path, bool follow = true) const {
+    return root.empty() ? Location(path) : RealPathInRoot(root, path, follow);
+  }
+  // For messages. Do not open it.
+  std::string Location(const std::string& path) const {
     if (!root.empty() || project.empty() ||
         !IsAtOrUnder(path, kProjectDirectory)) {
       return root + path;
@@ -43,8 +51,9 @@ struct HostView {
 // What guests have used of the host, by guest path.
 struct HostUse {
   HostView view{};
-  StringSet shown{};   // the mounts, besides the system's directories
-  StringSet opened{};  // regular files that were opened or executed
+  StringSet shown{};         // the mounts, besides the system's directories
+  bool shows_system = true;  // false if all nodes have images
+  StringSet opened{};        // regular files that were opened or executed
   StringSet listed{};
   StringSet missing{};  // in the project: paths that were not found
   // Only in an audited run: all paths of syscalls, not normalised.

@@ -1,6 +1,7 @@
 #include "sim/linux/host/random_device.h"
 
 #include "sim/linux/host/elf_file.h"
+#include "sim/linux/tracer/host_io.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -22,11 +23,13 @@ std::optional<std::uint64_t> FindRandomDevice(const std::string& path) {
 
 }  // namespace
 
-void RandomDevicePatcher::Patch(Tracee& tracee, const CodeMapping& mapping,
+void RandomDevicePatcher::Patch(const Sandbox& sandbox, Tracee& tracee,
+                                const CodeMapping& mapping,
                                 const std::string& image) {
   const auto [known, is_new] = offsets_.try_emplace(image + mapping.path);
   if (is_new) {
-    known->second = FindRandomDevice(tracee.ProcPath("root" + mapping.path));
+    const Descriptor file = sandbox.OpenRegular(mapping.path);
+    known->second = FindRandomDevice(OwnDescriptorPath(file.get()));
   }
   if (!known->second || *known->second - mapping.offset >= mapping.size) return;
   std::uint64_t at = mapping.address + *known->second - mapping.offset;

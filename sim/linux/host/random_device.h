@@ -11,6 +11,7 @@
 #include <string>
 
 #include "engine/base/slice.h"
+#include "sim/linux/host/sandbox.h"
 #include "sim/linux/host/tracee.h"
 
 namespace wringer::sim::guest {
@@ -26,7 +27,7 @@ struct CodeMapping {
 class RandomDevicePatcher {
  public:
   // Equal paths with the same `image` must be the same file.
-  void Patch(Tracee& tracee, const CodeMapping& mapping,
+  void Patch(const Sandbox& sandbox, Tracee& tracee, const CodeMapping& mapping,
              const std::string& image);
 
  private:

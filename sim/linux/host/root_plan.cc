@@ -2,6 +2,7 @@
 
 #include <elf.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -14,11 +15,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/linux/host/descriptor.h"
 
 namespace wringer::sim::guest {
 namespace {
 
 constexpr char kHostRoot[] = "/.host";
+constexpr unsigned kCloneTree = 1;  // OPEN_TREE_CLONE
 
 class RootPlanner {
  public:
@@ -26,8 +29,8 @@ class RootPlanner {
 
   explicit RootPlanner(const HostView& view) : view_(view) {}
 
-  std::string RealPath(const std::string& path) const {
-    return view_.RealPath(path);
+  std::string RealPath(const std::string& path, bool follow = true) const {
+    return view_.RealPath(path, follow);
   }
   void Add(Kind kind, const std::string& path, std::string from = "") {
     for (std::size_t slash = path.find('/', 1); slash != std::string::npos;
@@ -58,7 +61,7 @@ class RootPlanner {
   void ShowSystemFolder(const std::string& path) {
     std::error_code error;
     const std::string target =
-        std::filesystem::read_symlink(RealPath(path), error);
+        std::filesystem::read_symlink(RealPath(path, false), error);
     error ? Show(path) : Add(Kind::kLink, path, target);
   }
   std::vector<RootStep> Take() { return std::move(steps_); }
@@ -103,7 +106,7 @@ void ShowEtcByEntry(const StringMap<std::string>& files, RootPlanner* plan) {
   }
   for (const std::string& path : paths) {
     const auto status =
-        std::filesystem::symlink_status(plan->RealPath(path), error);
+        std::filesystem::symlink_status(plan->RealPath(path, false), error);
     if (std::filesystem::is_regular_file(status)) {
       plan->Show(path);
     } else if (std::filesystem::is_directory(status) ||
@@ -120,7 +123,7 @@ void PlanEtc(const StringMap<std::string>& files, RootPlanner* plan) {
   const auto is_on_host = [plan](const std::string& path) {
     std::error_code error;
     return std::filesystem::is_regular_file(
-        std::filesystem::symlink_status(plan->RealPath(path), error));
+        std::filesystem::symlink_status(plan->RealPath(path, false), error));
   };
   const bool covers = is_on_host("/etc/hosts") && is_on_host("/etc/passwd") &&
                       is_on_host("/etc/group") &&
@@ -137,32 +140,47 @@ void PlanEtc(const StringMap<std::string>& files, RootPlanner* plan) {
   }
 }
 
-bool MakeReadOnly(const char* path, unsigned flags) {
+bool AttachMount(int detached, const char* path) {
+  // MOVE_MOUNT_F_EMPTY_PATH and MOVE_MOUNT_T_SYMLINKS, which older headers
+  // lack.
+  constexpr unsigned kFlags = 0x4 | 0x10;
+  return ::syscall(SYS_move_mount, detached, "", AT_FDCWD, path, kFlags) == 0;
+}
+
+bool MakeReadOnly(int directory, const char* path, unsigned flags) {
   // struct mount_attr with MOUNT_ATTR_RDONLY, which older headers lack.
   const std::uint64_t attributes[4] = {1, 0, 0, 0};
-  return ::syscall(SYS_mount_setattr, AT_FDCWD, path, flags, attributes,
+  return ::syscall(SYS_mount_setattr, directory, path, flags, attributes,
                    sizeof attributes) == 0;
 }
 
+// `from` has no links on the host. So if it has one now, an earlier mount has
+// followed a link of an image or a bundle, and covers a part of that path.
 bool BindReadOnly(const char* from, const char* to) {
-  return ::mount(from, to, nullptr, MS_BIND | MS_REC, nullptr) == 0 &&
-         MakeReadOnly(to, AT_RECURSIVE);
+  const open_how how{O_PATH | O_CLOEXEC, 0, RESOLVE_NO_SYMLINKS};
+  const Descriptor source(
+      ::syscall(SYS_openat2, AT_FDCWD, from, &how, sizeof how));
+  if (!source.valid()) return false;
+  const Descriptor tree(::syscall(SYS_open_tree, source.get(), "",
+                                  kCloneTree | AT_EMPTY_PATH | AT_RECURSIVE));
+  return tree.valid() &&
+         MakeReadOnly(tree.get(), "", AT_EMPTY_PATH | AT_RECURSIVE) &&
+         AttachMount(tree.get(), to);
 }
 
 // pivot_root moves the new root away from /tmp, so the host's /tmp is visible
-// again afterwards.
-bool EnterEmptyRoot(const char* host_root) {
+// again afterwards. The host becomes read-only at once, because later steps
+// follow the links of images and bundles.
+bool EnterEmptyRoot(const char* host_root, const char* label) {
   return ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
-         ::mount("none", "/tmp", "tmpfs", 0, "mode=755") == 0 &&
+         ::mount(label, "/tmp", "tmpfs", 0, "mode=755") == 0 &&
          ::chdir("/tmp") == 0 && ::mkdir(host_root + 1, 0755) == 0 &&
-         ::syscall(SYS_pivot_root, ".", host_root + 1) == 0;
+         ::syscall(SYS_pivot_root, ".", host_root + 1) == 0 &&
+         MakeReadOnly(AT_FDCWD, host_root, AT_RECURSIVE);
 }
 
-// The host becomes read-only first, because later steps follow the links of the
-// image.
-bool EnterImage(const char* options) {
-  return MakeReadOnly(kHostRoot, AT_RECURSIVE) &&
-         ::mount("overlay", "/merged", "overlay", MS_NOATIME, options) == 0 &&
+bool EnterImage(const char* options, const char* label) {
+  return ::mount(label, "/merged", "overlay", MS_NOATIME, options) == 0 &&
          ::chdir("/merged") == 0 && ::mkdir(kHostRoot + 1, 0755) == 0 &&
          ::mount(kHostRoot, kHostRoot + 1, nullptr, MS_BIND | MS_REC,
                  nullptr) == 0 &&
@@ -280,12 +298,12 @@ std::vector<RootStep> PlanContainerRoot(const Container& container,
   return plan.Take();
 }
 
-bool CarryOut(const RootStep& step) {
+bool CarryOut(const RootStep& step, const char* label) {
   const char* path = step.path.c_str();
   const char* from = step.from.c_str();
   switch (step.kind) {
     case RootStep::Kind::kEnterEmptyRoot:
-      return EnterEmptyRoot(path);
+      return EnterEmptyRoot(path, label);
     case RootStep::Kind::kFolder:
       return ::mkdir(path, 0755) == 0 || errno == EEXIST;
     case RootStep::Kind::kFile:
@@ -293,14 +311,14 @@ bool CarryOut(const RootStep& step) {
     case RootStep::Kind::kLink:
       return ::symlink(from, path) == 0;
     case RootStep::Kind::kTmpfs:
-      return ::mount("none", path, "tmpfs", MS_NOATIME, from) == 0;
+      return ::mount(label, path, "tmpfs", MS_NOATIME, from) == 0;
     case RootStep::Kind::kBind:
       return BindReadOnly(from, path);
     case RootStep::Kind::kProcfs:
-      return ::mount("proc", path, "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+      return ::mount(label, path, "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
                      "subset=pid") == 0;
     case RootStep::Kind::kEnterImage:
-      return EnterImage(from);
+      return EnterImage(from, label);
     case RootStep::Kind::kReplacement:
       ::unlink(path);
       return CreateWith(path, step.from);
@@ -312,7 +330,7 @@ bool CarryOut(const RootStep& step) {
       return ::umount2(path, MNT_DETACH) == 0 && ::rmdir(path) == 0;
     case RootStep::Kind::kSeal:
       return ::umount2(path, MNT_DETACH) == 0 && ::rmdir(path) == 0 &&
-             MakeReadOnly("/", 0);
+             MakeReadOnly(AT_FDCWD, "/", 0);
   }
   return false;
 }

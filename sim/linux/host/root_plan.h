@@ -64,8 +64,9 @@ std::vector<RootStep> PlanContainerRoot(const Container& container,
                                         const HostView& view);
 
 // Async-signal-safe. Returns false and sets errno on failure. REQUIRES: the
-// caller has its own mount namespace.
-bool CarryOut(const RootStep& step);
+// caller has its own mount namespace. `label` is the source that the host sees
+// for a new file system.
+bool CarryOut(const RootStep& step, const char* label);
 
 }  // namespace wringer::sim::guest
 

@@ -2,6 +2,7 @@
 
 #include <elf.h>
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <linux/openat2.h>
 #include <sched.h>
 #include <sys/mman.h>
@@ -18,6 +19,7 @@
 #include <cerrno>
 #include <charconv>
 #include <cstring>
+#include <filesystem>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
@@ -78,6 +80,21 @@ void ForgetSupervisor() {
   for (int signal = 1; signal < NSIG; ++signal) ::signal(signal, SIG_DFL);
 }
 
+// Keeps the capabilities of a Docker container. The supervisor refuses mount
+// calls, but a guest that defeats it must not make a host directory writable.
+bool DropCapabilities() {
+  constexpr int kKept[] = {
+      CAP_AUDIT_WRITE, CAP_CHOWN,     CAP_DAC_OVERRIDE, CAP_FOWNER,
+      CAP_FSETID,      CAP_KILL,      CAP_MKNOD,        CAP_NET_BIND_SERVICE,
+      CAP_NET_RAW,     CAP_SETFCAP,   CAP_SETGID,       CAP_SETPCAP,
+      CAP_SETUID,      CAP_SYS_CHROOT};
+  for (int one = 0; ::prctl(PR_CAPBSET_READ, one) >= 0; ++one) {
+    if (std::ranges::count(kKept, one) != 0) continue;
+    if (::prctl(PR_CAPBSET_DROP, one) != 0) return false;
+  }
+  return true;
+}
+
 // Makes the next process id of the caller's namespace `last` + 1. The sysctl
 // needs CONFIG_CHECKPOINT_RESTORE; without it, the ids are used up one by one.
 void SkipProcessIds(int last) {
@@ -94,19 +111,21 @@ void SkipProcessIds(int last) {
 }
 
 // Process 1, until its execve. `channel` leads to the supervisor.
-[[noreturn]] void BecomeInit(const SandboxPlan& plan, int channel) {
+[[noreturn]] void BecomeInit(const SandboxPlan& plan, const char* label,
+                             int channel) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   char go = 0;
   if (::read(channel, &go, 1) != 1) ::_exit(1);
   SkipProcessIds(plan.last_pid);
   ::umask(022);
   StartFailure failure;
-  while (failure.step < plan.root.size() && CarryOut(plan.root[failure.step])) {
+  while (failure.step < plan.root.size() &&
+         CarryOut(plan.root[failure.step], label)) {
     ++failure.step;
   }
   if (failure.step == plan.root.size() &&
       ::sethostname(plan.host_name.data(), plan.host_name.size()) == 0 &&
-      ::chdir(plan.working_folder.c_str()) == 0 &&
+      ::chdir(plan.working_folder.c_str()) == 0 && DropCapabilities() &&
       ::syscall(SYS_close_range, 0, ~0u, CLOSE_RANGE_CLOEXEC) == 0) {
     ForgetSupervisor();
     const char* const arguments[] = {"init", nullptr};
@@ -159,11 +178,13 @@ absl::StatusOr<Tracee> ForkInit(const SandboxPlan& plan) {
   const Descriptor other_end(ends[1]);
   constexpr long kFlags = CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS |
                           CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC | SIGCHLD;
+  // A sweep finds the memory of each node by this (campaign/worker_memory.h).
+  const std::string label = "wringer:" + plan.host_name;
   const pid_t id = pid_t(::syscall(SYS_clone, kFlags, 0, 0, 0, 0));
   if (id < 0) return StartError("create namespaces", errno, kNamespaceRemedy);
   if (id == 0) {
     ::close(channel.get());
-    BecomeInit(plan, other_end.get());
+    BecomeInit(plan, label.c_str(), other_end.get());
   }
   absl::Status status = MapUser(id, plan.container ? 0 : kGuestUser);
   if (status.ok() && !Tracee::Seize(id)) {
@@ -252,9 +273,14 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
                ? StartError("start a container", int(-result), kOverlayRemedy)
                : StartError("execute /bin/sh", int(-result), "Install a shell");
   }
-  WR_RETURN_IF_ERROR(WriteText(HostPath(kSharedFile), MakeSharedImage()));
-  const Descriptor file(
-      ::open(HostPath(kSharedFile).c_str(), O_RDWR | O_CLOEXEC));
+  root_ =
+      Descriptor(::open(init_.ProcPath("root").c_str(), O_PATH | O_CLOEXEC));
+  const Descriptor file = Open(kSharedFile, O_RDWR | O_CREAT | O_EXCL, 0666);
+  const std::string image = MakeSharedImage();
+  if (::write(file.get(), image.data(), image.size()) !=
+      ssize_t(image.size())) {
+    return StartError("write a file for the guests", errno, kKernelRemedy);
+  }
   void* const shared = ::mmap(nullptr, kSharedBytes, PROT_READ | PROT_WRITE,
                               MAP_SHARED, file.get(), 0);
   if (shared == MAP_FAILED)
@@ -274,7 +300,6 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
   }
   CallIn(init_, SYS_close, {std::uint64_t(hub)});
 
-  root_ = Descriptor(::open(HostPath("/").c_str(), O_PATH | O_CLOEXEC));
   std::vector<std::string> mounts = {"/"};
   for (const RootStep& step : plan.root) {
     if (step.kind == RootStep::Kind::kTmpfs) mounts.push_back(step.path);
@@ -373,12 +398,10 @@ Descriptor Sandbox::ConnectToSupervisor(const Descriptor& socket) const {
       ::accept4(hub_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
 }
 
-std::string Sandbox::HostPath(Slice path) const {
-  return init_.ProcPath(absl::StrCat("root", path));
-}
-
-Descriptor Sandbox::OpenPath(const std::string& path, int flags) const {
-  const open_how how{unsigned(O_PATH | O_CLOEXEC | flags), 0, RESOLVE_IN_ROOT};
+Descriptor Sandbox::Open(const std::string& path, int flags,
+                         mode_t mode) const {
+  const open_how how{unsigned(O_CLOEXEC | flags), mode,
+                     RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
   long number = 0;
   do {  // it fails with EAGAIN if anybody on the host mounts meanwhile
     number =
@@ -387,9 +410,65 @@ Descriptor Sandbox::OpenPath(const std::string& path, int flags) const {
   return Descriptor(number);
 }
 
+Descriptor Sandbox::OpenRegular(const std::string& path) const {
+  const Descriptor file = Open(path, O_PATH);
+  struct stat status;
+  if (::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode)) return {};
+  return Descriptor(
+      ::open(OwnDescriptorPath(file.get()).c_str(), O_RDONLY | O_CLOEXEC));
+}
+
+std::string Sandbox::Read(const std::string& path) const {
+  constexpr std::size_t kMaxBytes = 256 << 20;  // a sparse file costs nothing
+  const Descriptor file = OpenRegular(path);
+  std::string text;
+  char buffer[16 << 10];
+  for (ssize_t n; text.size() < kMaxBytes &&
+                  (n = ::read(file.get(), buffer, sizeof buffer)) > 0;) {
+    text.append(buffer, std::size_t(n));
+  }
+  return text;
+}
+
+std::vector<std::string> Sandbox::List(const std::string& path) const {
+  const Descriptor directory = Open(path, O_PATH | O_DIRECTORY);
+  std::vector<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(
+           OwnDescriptorPath(directory.get()), error);
+       !error && entry != end(entry); entry.increment(error)) {
+    names.push_back(entry->path().filename());
+  }
+  std::ranges::sort(names);
+  return names;
+}
+
+std::pair<Descriptor, std::string> Sandbox::OpenParent(
+    const std::string& path) const {
+  const std::size_t name = path.rfind('/') + 1;
+  return {Open(path.substr(0, name), O_PATH | O_DIRECTORY), path.substr(name)};
+}
+
+void Sandbox::MakeDirectory(const std::string& path) const {
+  const auto [parent, name] = OpenParent(path);
+  if (::mkdirat(parent.get(), name.c_str(), 0700) != 0) return;
+  ::fchmod(Open(path, O_RDONLY | O_DIRECTORY).get(), 0777);
+}
+
+void Sandbox::MakeLink(const std::string& target,
+                       const std::string& path) const {
+  const auto [parent, name] = OpenParent(path);
+  (void)!::symlinkat(target.c_str(), parent.get(), name.c_str());
+}
+
+void Sandbox::Remove(const std::string& path) const {
+  const auto [parent, name] = OpenParent(path);
+  ::unlinkat(parent.get(), name.c_str(), 0);
+}
+
 std::optional<struct stat> Sandbox::Stat(const std::string& path,
                                          int flags) const {
-  const Descriptor file = OpenPath(path, flags);
+  const Descriptor file = Open(path, O_PATH | flags);
   struct stat status;
   if (!file.valid() || ::fstat(file.get(), &status) != 0) return std::nullopt;
   return status;
@@ -407,7 +486,7 @@ std::string Sandbox::GuestPathOf(const std::string& path) const {
 
 void Sandbox::Pin(const std::string& path) {
   for (const int flags : {0, O_NOFOLLOW}) {
-    Descriptor file = OpenPath(path, flags);
+    Descriptor file = Open(path, O_PATH | flags);
     struct stat status;
     // With xino, the highest bits mark a file of the lower layer.
     if (::fstat(file.get(), &status) == 0 && status.st_ino >> 56 != 0) {

@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -76,8 +77,23 @@ class Sandbox {
   // the supervisor's end, which does not block.
   Descriptor ConnectToSupervisor(const Descriptor& socket) const;
 
-  // The path by which the supervisor reaches a path of the guests.
-  std::string HostPath(Slice path) const;
+  // ---- the files of the guests ----
+  // Guests can replace any name with a link. So these resolve paths inside the
+  // node's root, and nothing else may turn such a path into one of the host.
+  //
+  // Like open(). Invalid on an error, which errno has. Use O_PATH or O_EXCL,
+  // because the file may be a FIFO.
+  Descriptor Open(const std::string& path, int flags, mode_t mode = 0) const;
+  // Open for reading; invalid unless it is a regular file.
+  Descriptor OpenRegular(const std::string& path) const;
+  // At most 256 MiB of a regular file; otherwise "".
+  std::string Read(const std::string& path) const;
+  // The names in a directory, sorted.
+  std::vector<std::string> List(const std::string& path) const;
+  // These do nothing on an error. The directory is writable for all.
+  void MakeDirectory(const std::string& path) const;
+  void MakeLink(const std::string& target, const std::string& path) const;
+  void Remove(const std::string& path) const;
   // Numbers the file systems that belong to this sandbox from 1; 0 for others.
   int NumberOfDevice(dev_t device) const;
   bool IsProcfs(dev_t device) const { return device == procfs_; }
@@ -101,7 +117,8 @@ class Sandbox {
  private:
   explicit Sandbox(Tracee init) : init_(init) {}
   absl::Status SetUp(const SandboxPlan& plan);
-  Descriptor OpenPath(const std::string& path, int flags) const;
+  // The directory of an absolute path, and its last component.
+  std::pair<Descriptor, std::string> OpenParent(const std::string& path) const;
 
   Tracee init_;
   std::optional<Container> container_;

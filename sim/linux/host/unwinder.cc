@@ -42,9 +42,10 @@ std::string Frame::Name() const {
                       absl::Hex(offset));
 }
 
-Unwinder::Unwinder(const Tracee& thread, SymbolCache* symbols)
+Unwinder::Unwinder(const Sandbox& sandbox, const Tracee& thread,
+                   SymbolCache* symbols)
     : symbols_(*symbols),
-      root_(thread.ProcPath("root")),
+      sandbox_(sandbox),
       mappings_(ParseMemoryMap(ReadText(thread.ProcPath("maps")))),
       dwfl_(dwfl_begin(&kNoSearch)) {
   const Mapping* first = nullptr;  // of the file that is mapped here
@@ -55,8 +56,10 @@ Unwinder::Unwinder(const Tracee& thread, SymbolCache* symbols)
         (mapping.protection() & PROT_EXEC) == 0) {
       continue;
     }
-    dwfl_report_elf(dwfl_, mapping.path.c_str(), (root_ + mapping.path).c_str(),
-                    -1, std::exchange(first, nullptr)->low, false);
+    const Descriptor file = sandbox.OpenRegular(mapping.path);
+    dwfl_report_elf(dwfl_, mapping.path.c_str(),
+                    OwnDescriptorPath(file.get()).c_str(), -1,
+                    std::exchange(first, nullptr)->low, false);
   }
   dwfl_report_end(dwfl_, nullptr, nullptr);
 
@@ -108,7 +111,7 @@ Frame Unwinder::Describe(std::uint64_t address, bool is_return_address) {
   frame.file = code->path;
   frame.offset = address - code->low + code->offset;
   const SymbolTable*& table = tables_[code->path];
-  if (table == nullptr) table = &symbols_.Of(root_ + code->path);
+  if (table == nullptr) table = &symbols_.Of(sandbox_.OpenRegular(code->path));
   // A call may be the last instruction of its function.
   if (const ElfFunction* function =
           table->At(frame.offset - is_return_address)) {

@@ -11,6 +11,7 @@
 
 #include "sim/linux/host/elf_file.h"
 #include "sim/linux/host/memory_map.h"
+#include "sim/linux/host/sandbox.h"
 #include "sim/linux/host/tracee.h"
 
 struct Dwfl;
@@ -31,8 +32,9 @@ struct Frame {
 
 class Unwinder {
  public:
-  // `thread` is any thread of the process. `symbols` must outlive this object.
-  Unwinder(const Tracee& thread, SymbolCache* symbols);
+  // `thread` is any thread of the process. `sandbox` and `symbols` must outlive
+  // this object.
+  Unwinder(const Sandbox& sandbox, const Tracee& thread, SymbolCache* symbols);
   ~Unwinder();
   Unwinder(const Unwinder&) = delete;
   Unwinder& operator=(const Unwinder&) = delete;
@@ -46,7 +48,7 @@ class Unwinder {
   Frame Describe(std::uint64_t address, bool is_return_address);
 
   SymbolCache& symbols_;
-  const std::string root_;
+  const Sandbox& sandbox_;
   const std::vector<Mapping> mappings_;
   Dwfl* const dwfl_;
   struct Current {  // the thread that libdw is unwinding

@@ -86,7 +86,8 @@ class HostSubset {
 
   void WriteTo(TarWriter* writer, BundleContents* contents) const {
     for (auto [path, status] : files_) {
-      const std::string real = use_.view.RealPath(path);
+      const std::string real =
+          use_.view.RealPath(path, !S_ISLNK(status.st_mode));
       const bool opened = opened_.contains({status.st_dev, status.st_ino});
       if (S_ISREG(status.st_mode)) {
         // Whoever replays will own the file, and must have the same rights.
@@ -112,11 +113,12 @@ class HostSubset {
     const auto covers = [&path](const auto& directory) {
       return guest::IsAtOrUnder(path, directory);
     };
-    const bool in_system = absl::c_any_of(guest::kSystemDirectories, covers);
+    const bool in_system =
+        use_.shows_system && absl::c_any_of(guest::kSystemDirectories, covers);
     if (!in_system && absl::c_none_of(use_.shown, covers)) return std::nullopt;
     // A mount shows the target of a link.
     const bool is_mount = !in_system && use_.shown.contains(path);
-    const std::string real = use_.view.RealPath(path);
+    const std::string real = use_.view.RealPath(path, is_mount);
     struct stat status;
     if ((is_mount ? ::stat : ::lstat)(real.c_str(), &status) != 0)
       return std::nullopt;

@@ -294,15 +294,20 @@ std::vector<std::string> FindAccount(const Image& image, Slice file,
 
 }  // namespace
 
-absl::StatusOr<Image> LoadImage(const std::string& reference,
-                                const std::string& cache,
-                                ExtractOptions limits) {
+std::string FileOfReference(const std::string& reference) {
   std::size_t end = reference.size();
   while (end != std::string::npos && end > 0 &&
          !Exists(reference.substr(0, end))) {
     end = reference.rfind(':', end - 1);
   }
-  if (end == std::string::npos || end == 0) {
+  return end == std::string::npos ? "" : reference.substr(0, end);
+}
+
+absl::StatusOr<Image> LoadImage(const std::string& reference,
+                                const std::string& cache,
+                                ExtractOptions limits) {
+  const std::size_t end = FileOfReference(reference).size();
+  if (end == 0) {
     return absl::NotFoundError(
         "file not found. Wringer does not pull images; create the file with "
         "`docker save -o FILE IMAGE`");
@@ -331,7 +336,7 @@ absl::StatusOr<Image> OpenUnpackedImage(const std::string& directory) {
       .volumes = Member(config, "Volumes").names,
       .user = std::string(TextMember(config, "User")),
       .working_directory = std::string(TextMember(config, "WorkingDir"))};
-  // The supervisor writes there from outside, where a link could lead anywhere.
+  // The node's own files are put there, and its root must be inside the image.
   for (const Slice path : {"", "/proc", "/sys", "/dev", "/files"}) {
     if (!ReadLinkTarget(absl::StrCat(image.root(), path))) continue;
     return Invalid("the image's directory ", path.empty() ? "/" : path,

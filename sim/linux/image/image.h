@@ -34,6 +34,8 @@ struct Image {
 absl::StatusOr<Image> LoadImage(const std::string& reference,
                                 const std::string& cache,
                                 ExtractOptions limits = {});
+// The PATH of such a reference; "" if there is no such file.
+std::string FileOfReference(const std::string& reference);
 // Reads an Image::directory, or a copy of one.
 absl::StatusOr<Image> OpenUnpackedImage(const std::string& directory);
 

@@ -131,7 +131,7 @@ void PlantBreakpoints(Thread& thread, const CodeMapping& mapping) {
                       mapping.path == LinkTarget(tracee.ProcPath("exe"));
   if (!counts && !run.watches_function) return;
   const SymbolTable& symbols =
-      run.symbols.Of(tracee.ProcPath("root" + mapping.path));
+      run.symbols.Of(thread.kernel.sandbox().OpenRegular(mapping.path));
   ProgramCoverage* const coverage =
       counts ? CoverageOf(run.coverage,
                           PathAsStarted(thread.process, mapping.path), symbols)

@@ -157,8 +157,8 @@ void Kernel::KillCommand(CommandId command) {
 }
 
 absl::Status Kernel::OpenRecordFile() {
-  Descriptor file(::open(sandbox_->HostPath(kRecordFile).c_str(),
-                         O_RDONLY | O_CREAT | O_CLOEXEC, 0600));
+  Descriptor file =
+      sandbox_->Open(kRecordFile, O_RDONLY | O_CREAT | O_EXCL, 0600);
   if (!file.valid() || ::fchmod(file.get(), 0666) != 0) {
     return absl::ErrnoToStatus(errno, kRecordFile);
   }

@@ -26,7 +26,8 @@ constexpr int kMaxLooks = 2000;
 constexpr Nanos kSampleInterval = kMillisecond;
 
 std::vector<Frame> StackOf(const Thread& thread) {
-  return Unwinder(thread.tracee, &thread.kernel.run().symbols)
+  return Unwinder(thread.kernel.sandbox(), thread.tracee,
+                  &thread.kernel.run().symbols)
       .Stack(thread.tracee);
 }
 
@@ -83,7 +84,8 @@ std::string StacksText(const std::vector<const Thread*>& threads,
   const Thread& first = *threads.front();
   std::string text = absl::StrCat(NodeOf(first), ": ", first.process.program,
                                   " (process ", first.process.id, ")\n");
-  Unwinder unwinder(first.tracee, &first.kernel.run().symbols);
+  Unwinder unwinder(first.kernel.sandbox(), first.tracee,
+                    &first.kernel.run().symbols);
   for (const Thread* thread : threads) {
     absl::StrAppend(
         &text, "\n", NameOf(*thread), ": ",
@@ -102,6 +104,14 @@ std::string StacksText(const std::vector<const Thread*>& threads,
     }
   }
   return text;
+}
+
+// A program chooses its own name, which may have slashes.
+std::string FileNameOf(std::string program) {
+  std::ranges::replace_if(
+      program,
+      [](unsigned char c) { return c == '/' || !absl::ascii_isgraph(c); }, '_');
+  return program;
 }
 
 void AnnounceDeath(const Thread& thread, bool crashes) {
@@ -168,9 +178,9 @@ absl::StatusOr<ProcessDump> DumpProcess(const Thread& first, bool crashed,
   for (const Thread* one : threads) {
     core.threads.push_back({one->id, &one->tracee});
   }
-  const std::string stem =
-      absl::StrCat(directory, "/", NodeOf(first), ".", process.program, ".",
-                   process.id, crashed ? ".crash" : "");
+  const std::string stem = absl::StrCat(directory, "/", NodeOf(first), ".",
+                                        FileNameOf(process.program), ".",
+                                        process.id, crashed ? ".crash" : "");
   const ProcessDump dump{.program = process.program,
                          .pid = process.id,
                          .executable = LinkTarget(first.tracee.ProcPath("exe")),

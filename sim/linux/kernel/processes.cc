@@ -35,8 +35,8 @@ bool MayBeSameFutex(const Thread& waiter, const Process& waker,
   return shared && wait.shared && (wait.address ^ address) % kPageBytes == 0;
 }
 
-std::string ProcEntryOf(const Sandbox& sandbox, const Process& process) {
-  return sandbox.HostPath(absl::StrCat("/proc/", process.id));
+std::string ProcEntryOf(const Process& process) {
+  return absl::StrCat("/proc/", process.id);
 }
 
 }  // namespace
@@ -63,9 +63,8 @@ Thread& Kernel::AddProcess(const Tracee& tracee, Process* parent) {
   Thread& thread = AddThread(tracee, process);
   process.id = thread.id;
   // Without the link, other guests only miss /proc/ID.
-  std::ignore =
-      ::symlink(absl::StrCat(kRealProcFolder, "/", process.id).c_str(),
-                ProcEntryOf(*sandbox_, process).c_str());
+  sandbox_->MakeLink(absl::StrCat(kRealProcFolder, "/", process.id),
+                     ProcEntryOf(process));
   return thread;
 }
 
@@ -104,7 +103,7 @@ void Kernel::ReapProcess(Process& process) {
     Retire(thread);
   }
   sandbox_->ReapOrphans();
-  ::unlink(ProcEntryOf(*sandbox_, process).c_str());
+  sandbox_->Remove(ProcEntryOf(process));
   process.real_timer.reset();
   process.timers.clear();
   process.aio_contexts.clear();

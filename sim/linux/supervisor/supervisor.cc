@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
 #include "sim/linux/calls/calls.h"
@@ -96,9 +97,9 @@ absl::StatusOr<std::vector<std::string>> FoldersToShow(
     std::string path =
         std::filesystem::absolute(folder, error).lexically_normal();
     if (path.ends_with('/')) path.pop_back();
-    if (!std::filesystem::is_directory(view.RealPath(path) + "/", error)) {
+    if (!std::filesystem::is_directory(view.RealPath(path + "/"), error)) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "the host directory '", view.RealPath(folder), "' does not exist",
+          "the host directory '", view.Location(folder), "' does not exist",
           kAdvicePrefix, "create it, or correct `folders`. ", kInstallHint));
     }
     if (HidesGuestDirectory(path)) {
@@ -201,7 +202,9 @@ class Supervisor final : public Guests {
     return Of(node).log.refusals();
   }
   std::string ExplainFailedStart(NodeId node, Slice advice) const override {
-    return Of(node).log.Explain(advice);
+    // The terminal escapes all other control characters, but allows colours.
+    return absl::StrReplaceAll(Of(node).log.Explain(advice),
+                               {{"\033", "\\x1b"}});
   }
   std::string DescribeBusyThread() const override {
     return run_.sampler ? run_.sampler->Describe() : "";
@@ -279,6 +282,7 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
     : network_(network), options_(std::move(options)) {
   HostUse& use = run_.audit.host_use();
   use.view = options_.view;
+  use.shows_system = false;
   use.shown.insert(options_.host_folders.begin(), options_.host_folders.end());
   for (GuestNode& node : nodes) {
     const NodeId id = node.runtime->id();
@@ -296,6 +300,7 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
         container_filter_ = run_.container_calls.MakeFilter(options_.audit);
       }
     } else {
+      use.shows_system = true;
       // PlanRoot depends on which of these the host has.
       use.looked_up = {"/etc/group",      "/etc/hostname",      "/etc/hosts",
                        "/etc/machine-id", "/etc/nsswitch.conf", "/etc/passwd",
@@ -417,9 +422,11 @@ absl::Status Supervisor::StartIdle(NodeId node) {
   if (machine.node.disk != nullptr) {
     const std::string volume =
         machine.node.container ? machine.node.container->volume : kDataFolder;
+    const Descriptor top = sandbox->Open(volume, O_PATH | O_DIRECTORY);
     WR_ASSIGN_OR_RETURN(
-        data, DataFolder::Mount(sandbox->HostPath(volume), machine.node.disk,
-                                runtime, &machine.file_times));
+        data,
+        DataFolder::Mount(OwnDescriptorPath(top.get()) + "/.",
+                          machine.node.disk, runtime, &machine.file_times));
     data->OnSyncOrRename(
         [this, node](const FileOperation& op) { OnDiskMoment(node, op); });
   }
@@ -480,10 +487,7 @@ absl::StatusOr<CommandId> Supervisor::Run(NodeId node, Slice command) {
 std::string Supervisor::NewDirectory(NodeId node) {
   const std::string path =
       absl::StrCat(kExchangeFolder, "/reports-", ++directories_);
-  const std::string real = KernelOf(node).sandbox().HostPath(path);
-  std::error_code error;  // the guest's writes report it
-  std::filesystem::create_directory(real, error);
-  std::filesystem::permissions(real, std::filesystem::perms::all, error);
+  KernelOf(node).sandbox().MakeDirectory(path);
   return path;
 }
 
@@ -491,16 +495,19 @@ StringMap<std::string> Supervisor::ReadDirectory(
     NodeId node, const std::string& directory) const {
   StringMap<std::string> files;
   if (!Up(node)) return files;
-  std::error_code error;
-  const std::filesystem::path root =
-      KernelOf(node).sandbox().HostPath(directory);
-  for (const auto& entry :
-       std::filesystem::recursive_directory_iterator(root, error)) {
-    const auto status = entry.symlink_status(error);
-    if (std::filesystem::is_directory(status)) continue;
-    // The host would resolve a link outside the sandbox.
-    files[entry.path().lexically_relative(root)] =
-        std::filesystem::is_regular_file(status) ? ReadText(entry.path()) : "";
+  const Sandbox& sandbox = KernelOf(node).sandbox();
+  for (std::vector<std::string> pending = {""}; !pending.empty();) {
+    const std::string relative = std::move(pending.back());
+    pending.pop_back();
+    const std::string path = directory + relative;
+    const std::optional<struct stat> status = sandbox.Stat(path, O_NOFOLLOW);
+    if (status && S_ISDIR(status->st_mode)) {
+      for (const std::string& name : sandbox.List(path))
+        pending.push_back(absl::StrCat(relative, "/", name));
+    } else if (status && !relative.empty()) {
+      files[relative.substr(1)] =
+          S_ISREG(status->st_mode) ? sandbox.Read(path) : "";
+    }
   }
   return files;
 }

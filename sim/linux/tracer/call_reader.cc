@@ -159,21 +159,10 @@ MirrorFile* CallReader::FileOf(pid_t thread, std::uint64_t descriptor) {
                                           : nullptr;
 }
 
-std::string CallReader::ProcPath(pid_t thread, std::uint64_t at,
-                                 const std::string& path) {
-  const std::string process = absl::StrCat("/proc/", thread);
-  for (const char* own : {"/proc/self/", "/proc/thread-self/"}) {
-    if (absl::StartsWith(path, own)) {
-      return absl::StrCat(process, "/", absl::StripPrefix(path, own));
-    }
-  }
-  if (absl::StartsWith(path, "/dev/fd/")) {
-    return absl::StrCat(process, "/fd/", absl::StripPrefix(path, "/dev/fd/"));
-  }
-  if (absl::StartsWith(path, "/")) return absl::StrCat(process, "/root", path);
-  const std::string folder = int(at) == AT_FDCWD ? absl::StrCat(process, "/cwd")
-                                                 : DescriptorPath(thread, at);
-  return path.empty() ? folder : absl::StrCat(folder, "/", path);
+MirrorFile* CallReader::FileNamed(pid_t thread, std::uint64_t at,
+                                  const std::string& path, bool follow) {
+  const auto stat = StatAsThread(thread, int(at), path, follow);
+  return stat ? mirror_->Find(KeyOf(*stat)) : nullptr;
 }
 
 CallReader::Place CallReader::PlaceOf(pid_t thread, std::uint64_t at,
@@ -189,22 +178,13 @@ CallReader::Place CallReader::PlaceOfText(pid_t thread, std::uint64_t at,
   place.name = slash == std::string::npos ? text : text.substr(slash + 1);
   const std::string folder =
       slash == std::string::npos ? "." : text.substr(0, slash + 1);
-  struct stat stat;
-  const std::string full = ProcPath(thread, at, folder);
-  if (::stat(full.c_str(), &stat) == 0)
-    place.folder = mirror_->Find(KeyOf(stat));
+  place.folder = FileNamed(thread, at, folder, true);
   return place;
 }
 
 MirrorFile* CallReader::FileAt(pid_t thread, std::uint64_t at,
                                std::uint64_t path, bool follow) {
-  struct stat stat;
-  const std::string full =
-      ProcPath(thread, at, path == 0 ? "" : ReadString(thread, path));
-  const int flags = follow || path == 0 ? 0 : AT_SYMLINK_NOFOLLOW;
-  return ::fstatat(AT_FDCWD, full.c_str(), &stat, flags) == 0
-             ? mirror_->Find(KeyOf(stat))
-             : nullptr;
+  return FileNamed(thread, at, ReadString(thread, path), follow);
 }
 
 CallReader::Position CallReader::PositionOf(pid_t thread,
@@ -254,10 +234,7 @@ MirrorFile* CallReader::FileMappedAt(pid_t thread, std::uint64_t address,
     const std::size_t path = maps.find('/', at);
     const std::size_t end = maps.find('\n', at);
     if (path >= end) return nullptr;
-    const std::string full =
-        absl::StrCat("/proc/", thread, "/root", maps.substr(path, end - path));
-    return ::stat(full.c_str(), &stat) == 0 ? mirror_->Find(KeyOf(stat))
-                                            : nullptr;
+    return FileNamed(thread, kHere, maps.substr(path, end - path), true);
   }
   return nullptr;
 }
@@ -429,7 +406,7 @@ bool CallReader::Begin(TracedCall* call) {
 
 bool CallReader::MayWait(const TracedCall& call) {
   const auto& a = call.arguments;
-  std::string path;
+  std::optional<struct stat> opened;
   switch (call.number) {
     case SYS_splice:
     case SYS_fsync:
@@ -441,18 +418,20 @@ bool CallReader::MayWait(const TracedCall& call) {
 #ifdef SYS_open
     case SYS_open:
     case SYS_creat:
-      path = ProcPath(call.thread, kHere, ReadString(call.thread, a[0]));
+      opened =
+          StatAsThread(call.thread, AT_FDCWD, ReadString(call.thread, a[0]));
       break;
 #endif
     case SYS_openat:
     case SYS_openat2:
-      path = ProcPath(call.thread, a[0], ReadString(call.thread, a[1]));
+      opened =
+          StatAsThread(call.thread, int(a[0]), ReadString(call.thread, a[1]));
       break;
     default:
       return false;
   }
-  struct stat stat;  // opening a pipe blocks until its other end is open
-  return ::stat(path.c_str(), &stat) == 0 && !S_ISREG(stat.st_mode);
+  // Opening a pipe blocks until its other end is open.
+  return opened && !S_ISREG(opened->st_mode);
 }
 
 CallReader::Place CallReader::PlaceAddedBy(const TracedCall& call) {
@@ -721,11 +700,10 @@ void CallReader::EndOfOpen(const TracedCall& call, std::int64_t result) {
   const std::string path = LinkTarget(link);
   const std::size_t slash = path.rfind('/');
   if (slash == std::string::npos) return;
-  struct stat above;
-  const std::string folder =
-      ProcPath(call.thread, kHere, path.substr(0, slash + 1));
-  if (::stat(folder.c_str(), &above) != 0) return;
-  MirrorFile* parent = mirror_->Find(KeyOf(above));
+  const auto above =
+      StatAsThread(call.thread, AT_FDCWD, path.substr(0, slash + 1));
+  if (!above) return;
+  MirrorFile* parent = mirror_->Find(KeyOf(*above));
   if (parent == nullptr) return mirror_->NoteOutside(stat, link);
   if (stat.st_nlink == 0) return mirror_->NoteUnnamed(link);
   mirror_->NoteName(*parent, path.substr(slash + 1));

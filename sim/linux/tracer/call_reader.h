@@ -110,7 +110,8 @@ class CallReader {
   void EndOfAttributes(const TracedCall& call);
 
   // `at`: the descriptor of a directory, or AT_FDCWD.
-  std::string ProcPath(pid_t thread, std::uint64_t at, const std::string& path);
+  MirrorFile* FileNamed(pid_t thread, std::uint64_t at, const std::string& path,
+                        bool follow);
   Place PlaceOf(pid_t thread, std::uint64_t at, std::uint64_t path);
   Place PlaceOfText(pid_t thread, std::uint64_t at, std::string text);
   MirrorFile* FileAt(pid_t thread, std::uint64_t at, std::uint64_t path,

@@ -28,10 +28,6 @@ constexpr std::uint64_t kChunk = std::uint64_t{1} << 20;
 constexpr std::uint64_t kQuickBytes = std::uint64_t{1} << 20;
 constexpr std::size_t kRemovedMax = 500;
 
-std::string SelfPath(int descriptor) {
-  return absl::StrCat("/proc/self/fd/", descriptor);
-}
-
 std::string ReadTarget(int descriptor) {
   char target[PATH_MAX];
   const ssize_t n = ::readlinkat(descriptor, "", target, sizeof target);
@@ -42,7 +38,7 @@ std::string ReadTarget(int descriptor) {
 // others need privileges.
 std::vector<std::pair<std::string, std::string>> ReadExtended(int descriptor) {
   std::vector<std::pair<std::string, std::string>> out;
-  const std::string path = SelfPath(descriptor);
+  const std::string path = OwnDescriptorPath(descriptor);
   char names[4096];
   const ssize_t n = ::listxattr(path.c_str(), names, sizeof names);
   for (ssize_t at = 0; at < n; at += ssize_t(std::strlen(names + at)) + 1) {
@@ -167,8 +163,8 @@ MirrorFile* FolderMirror::Adopt(int folder, const std::string& path,
   file->type = file->attributes.type;
   file->key = KeyOf(stat);
   if (file->type == Type::kFile) {
-    const int reader =
-        ::open(SelfPath(descriptor).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    const int reader = ::open(OwnDescriptorPath(descriptor).c_str(),
+                              O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     ::close(descriptor);
     descriptor = reader;
     if (reader < 0) {
@@ -274,6 +270,8 @@ void FolderMirror::ForgetRemoved(MirrorFile& file) {
 }
 
 void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
+  // The name comes from the program's memory, which may have changed since.
+  if (name.empty() || name == "." || name == "..") return;
   bool is_new = false;
   const std::size_t before = operations();
   MirrorFile* file = Adopt(folder.descriptor, name, &is_new);

@@ -3,10 +3,12 @@
 #define WR_SIM_LINUX_TRACER_HOST_IO_H_
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/types.h>
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -38,6 +40,27 @@ std::string DescriptorPath(pid_t thread, Number descriptor) {
   return "/proc/" + std::to_string(thread) + "/fd/" +
          std::to_string(static_cast<int>(descriptor));
 }
+// A path that leads to exactly this open file of the calling process.
+inline std::string OwnDescriptorPath(int descriptor) {
+  return "/proc/self/fd/" + std::to_string(descriptor);
+}
+
+// The next three resolve a path that a program has chosen, one component at a
+// time. "/proc/PID/root" + path would not do: the kernel continues an absolute
+// symbolic link at the root of the caller, which is the host's.
+//
+// Opens with O_PATH the file that `thread` means by `path`. `at` is its
+// descriptor of a directory, or AT_FDCWD. `follow` applies to a link in the
+// last component. The caller closes the result. Returns -1 on any error.
+int OpenAsThread(pid_t thread, int at, const std::string& path, bool follow);
+std::optional<struct stat> StatAsThread(pid_t thread, int at,
+                                        const std::string& path,
+                                        bool follow = true);
+
+// The real path of `path` if the directory `root` were "/". Returns "" if there
+// is no such file, or if `root` is a link. The tree must not change afterwards.
+std::string RealPathInRoot(const std::string& root, const std::string& path,
+                           bool follow);
 
 }  // namespace wringer::sim
 

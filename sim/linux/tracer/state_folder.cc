@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/linux/tracer/recording.h"
@@ -166,10 +167,72 @@ std::set<std::string> SameFiles(const DurableImage& before,
   return same;
 }
 
+// Every file is created exclusively. So if each parent is one of the state's
+// own directories, no write can pass through a link or leave the tree.
+absl::Status CheckIsTree(const DurableImage& state) {
+  const std::set<std::string> folders = FoldersOf(state);
+  for (const auto& paths : {state.directories(), state.Files()}) {
+    for (const std::string& path : paths) {
+      const std::size_t slash = path.rfind('/');
+      if (slash == 0 ||
+          (path.starts_with('/') && folders.contains(path.substr(0, slash)))) {
+        continue;
+      }
+      return absl::InternalError(path + " is not in a directory of the disk");
+    }
+  }
+  return absl::OkStatus();
+}
+
+FileAttributes HarmlessAttributes(const FileAttributes& original, Type type) {
+  FileAttributes harmless;
+  harmless.type = type;
+  harmless.mode =
+      (original.mode & 0755) | (type == Type::kFolder ? 0700 : 0600);
+  harmless.user = ::geteuid();
+  harmless.group = ::getegid();
+  harmless.modified = original.modified;
+  if (type == Type::kLink) harmless.target = original.target;
+  return harmless;
+}
+
 }  // namespace
+
+DurableImage WithoutPrivileges(const DurableImage& state) {
+  DurableImage safe;
+  const auto set = [&](const std::string& path, const FileAttributes& original,
+                       Type type) {
+    safe.SetAttributes(path, Pack(HarmlessAttributes(original, type)));
+  };
+  set("/", AttributesOf(state, "/", Type::kFolder), Type::kFolder);
+  for (const std::string& path : state.directories()) {
+    safe.AddDirectory(path);
+    set(path, AttributesOf(state, path, Type::kFolder), Type::kFolder);
+  }
+  for (const PageTable& bytes : state.contents()) safe.AddContents(bytes);
+  for (const auto& [path, contents] : state.files()) {
+    FileAttributes original = AttributesOf(state, path, Type::kFile);
+    const std::string& target = original.target;
+    const bool stays_inside = original.type == Type::kLink &&
+                              !target.starts_with('/') &&
+                              !absl::StrContains("/" + target + "/", "/../");
+    if (original.type == Type::kFile || stays_inside) {
+      safe.AddFile(path, contents);
+      set(path, original, original.type);
+      continue;
+    }
+    PageTable text;
+    if (!target.empty()) text.Write(0, target);
+    safe.AddFile(path, safe.AddContents(std::move(text)));
+    original.mode = 0644;
+    set(path, original, Type::kFile);
+  }
+  return safe;
+}
 
 absl::Status WriteState(const DurableImage& state, const std::string& folder,
                         const DurableImage& before) {
+  WR_RETURN_IF_ERROR(CheckIsTree(state));
   const std::set<std::string> same = SameFiles(before, state);
   for (const auto& [path, contents] : before.files()) {
     if (!same.contains(path)) ::unlink((folder + path).c_str());

@@ -15,6 +15,12 @@ namespace wringer::sim {
 absl::Status WriteState(const DurableImage& state, const std::string& folder,
                         const DurableImage& before = {});
 
+// A copy that is safe to leave on the host, whoever has made `state`. Its files
+// belong to this user, who alone may write them, and have no setuid bits or
+// extended attributes. FIFOs, sockets, and links that are absolute or have ".."
+// become regular files; that of a link contains the target.
+DurableImage WithoutPrivileges(const DurableImage& state);
+
 // Returns "" if `folder` has exactly the names of `state`, and each file has
 // the same type, bytes, mode and target (of a symbolic link). Otherwise
 // describes the first difference.

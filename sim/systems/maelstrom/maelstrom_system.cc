@@ -9,6 +9,7 @@
 #include "reports/exchanges/check_exchanges.h"
 #include "sim/harness/system/named_nodes.h"
 #include "sim/linux/deployment/guest_system.h"
+#include "sim/linux/deployment/host_record.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"
@@ -208,6 +209,15 @@ void CheckRequests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 class MaelstromSystem final : public GuestSystem, public NamesNodes {
  public:
   Slice name() const override { return "maelstrom"; }
+
+  std::vector<std::string> ExposedPaths(
+      const Scenario& scenario) const override {
+    std::vector<std::string> paths =
+        scenario.own.As<Exercise>().folders.value_or(
+            std::vector<std::string>());
+    for (const char* path : guest::kSystemDirectories) paths.emplace_back(path);
+    return RealPathsOf(paths, {});
+  }
 
   const Table& table() const override {
     static const Table kTable = [] {

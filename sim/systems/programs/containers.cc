@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "engine/base/status_macros.h"
+#include "sim/linux/deployment/host_record.h"
 #include "sim/linux/image/bundle.h"
 #include "sim/linux/image/cache.h"
 #include "sim/linux/image/resolve_path.h"
@@ -75,7 +76,8 @@ absl::StatusOr<std::vector<guest::BindMount>> MountsOf(
     if (!std::filesystem::is_directory(real, error) &&
         !std::filesystem::is_regular_file(real, error)) {
       return GroupError(
-          absl::StrCat("file or directory not found: ", real),
+          absl::StrCat("file or directory not found: ",
+                       HostViewOf(scenario).Location(mount.source)),
           "correct `mounts`; paths are relative to the current directory");
     }
   }
@@ -147,7 +149,56 @@ absl::Status Configure(const Scenario& scenario, const image::Image& image,
   return absl::OkStatus();
 }
 
+std::string ImageReference(const Scenario& scenario, const GuestSpec& group) {
+  return absl::StrReplaceAll(WithOptions(scenario, group.image),
+                             {{"{variant}", Programs(scenario).variant},
+                              {"{here}", ProjectDirectory(scenario)}});
+}
+
+// The guest paths of what any node sees of the host.
+std::vector<std::string> ShownPaths(const Scenario& scenario) {
+  const ProgramsSpec& spec = Programs(scenario);
+  std::vector<std::string> paths;
+  bool shows_system = spec.client && spec.client->protocol == "command";
+  if (spec.client) paths = spec.client->folders;
+  for (const GuestSpec& group : spec.guests) {
+    shows_system |= group.image.empty();
+    paths.insert(paths.end(), group.folders.begin(), group.folders.end());
+    for (const std::string& mount : group.mounts) {
+      for (const std::string& name : group.nodes) {
+        paths.push_back(ExpandPlaceholders(scenario, NodeNamed(scenario, name),
+                                           mount.substr(0, mount.rfind(':'))));
+      }
+    }
+  }
+  for (std::string& path : paths) path = GuestPathOf(scenario, path);
+  for (const char* path : guest::kSystemDirectories) {
+    if (shows_system) paths.emplace_back(path);
+  }
+  return paths;
+}
+
 }  // namespace
+
+std::vector<std::string> HostPathsOf(const Scenario& scenario) {
+  const ProgramsSpec& spec = Programs(scenario);
+  if (spec.bundle) {
+    // Any capsule can claim to be a bundle that is unpacked in "/".
+    std::vector<std::string> paths = RealPathsOf({spec.bundle->directory}, {});
+    const auto cache = RealPathsOf({image::DefaultCacheDirectory()}, {});
+    std::erase_if(paths, [&](const std::string& path) {
+      return !cache.empty() && guest::IsAtOrUnder(path, cache.front());
+    });
+    return paths;
+  }
+  std::vector<std::string> paths =
+      RealPathsOf(ShownPaths(scenario), HostViewOf(scenario));
+  for (const GuestSpec& group : spec.guests) {
+    if (!group.image.empty())
+      paths.push_back(image::FileOfReference(ImageReference(scenario, group)));
+  }
+  return RealPathsOf(paths, {});
+}
 
 bool HasFiles(const image::Image& image, const std::string& path) {
   std::error_code error;
@@ -157,9 +208,7 @@ bool HasFiles(const image::Image& image, const std::string& path) {
 absl::StatusOr<const image::Image*> ImageStore::Get(const Scenario& scenario,
                                                     const GuestSpec& group) {
   const ProgramsSpec& spec = Programs(scenario);
-  const std::string reference = absl::StrReplaceAll(
-      WithOptions(scenario, group.image),
-      {{"{variant}", spec.variant}, {"{here}", ProjectDirectory(scenario)}});
+  const std::string reference = ImageReference(scenario, group);
   const std::string key =
       spec.bundle ? spec.bundle->directory + group.image_digest : reference;
   if (const auto known = images_.find(key); known != images_.end())

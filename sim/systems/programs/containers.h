@@ -4,6 +4,7 @@
 #define WR_SIM_SYSTEMS_PROGRAMS_CONTAINERS_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "sim/linux/guests.h"
@@ -24,6 +25,9 @@ class ImageStore {
  private:
   StringMap<image::Image> images_;
 };
+
+// See RunsOnHost::ExposedPaths. The files of a bundle are not the host's.
+std::vector<std::string> HostPathsOf(const Scenario& scenario);
 
 // True if the image has a file, or a directory that is not empty, at this
 // resolved path.

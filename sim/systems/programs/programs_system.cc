@@ -142,6 +142,11 @@ class ProgramsSystem final : public GuestSystem, public NamesNodes {
     return changes;
   }
 
+  std::vector<std::string> ExposedPaths(
+      const Scenario& scenario) const override {
+    return HostPathsOf(scenario);
+  }
+
  private:
   guest::HostView HostViewOf(const Scenario& scenario) const override {
     return sim::HostViewOf(scenario);

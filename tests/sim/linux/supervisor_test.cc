@@ -243,11 +243,22 @@ TEST(GuestDeterminism, NamesTheThreadAndFunctionOfAnEndlessLoop) {
 TEST(GuestDeterminism, WhatCannotBeSimulatedIsNamed) {
   GuestCluster cluster(1, {{}}, WithPrograms());
   EXPECT_EQ(cluster.Shell(kN1, Program("queue")), "msgget: ENOSYS\ndone\n");
-  cluster.Shell(kN1, "mkdir d; ln -s /data/d link; mkdir link/e");
-  const std::vector<Unsupported> expected = {
-      {"guest_programs", "msgget", 1},
-      {"mkdir", "a directory change through an absolute symbolic link", 1}};
+  const std::vector<Unsupported> expected = {{"guest_programs", "msgget", 1}};
   EXPECT_EQ(cluster.guests().unsupported(), expected);
+}
+
+TEST(GuestDeterminism, TheDiskFollowsChangesThroughAbsoluteLinks) {
+  GuestCluster cluster(1, {{}});
+  EXPECT_EQ(
+      cluster.Shell(kN1,
+                    "mkdir d; ln -s /data/d link; ln -s /../data/link /tmp/l; "
+                    "mkdir link/e; : > /tmp/l/e/f; mv /proc/self/cwd/link/e/f "
+                    "/tmp/l/../g"),
+      "");
+  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  cluster.guests().Kill(kN1);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "find d g"), "d\nd/e\ng\n");
 }
 
 TEST(GuestDeterminism, ProcFilesAreTheSameInEveryRun) {

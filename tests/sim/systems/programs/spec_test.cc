@@ -158,7 +158,7 @@ TEST(ProjectPath, ABundleKeepsThePlaceWhereItWasMade) {
       guests = [{nodes = ["db"], run = "a", folders = ["../lib/"]}])");
   const std::string path = GuestPathOf(scenario, "../lib/");
   EXPECT_EQ(path, "/ci/lib");
-  EXPECT_EQ(HostViewOf(scenario).RealPath(path), "/cache/b/root/ci/lib");
+  EXPECT_EQ(HostViewOf(scenario).Location(path), "/cache/b/root/ci/lib");
 }
 
 }  // namespace
