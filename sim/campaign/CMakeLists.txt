@@ -32,6 +32,7 @@ wringer_library(
     shrink/settings_list.cc
     shrink/shrinker.cc
     tally.cc
+    worker_memory.cc
     worker_pool.cc
   HEADERS
     shrink/prober.h

@@ -247,6 +247,10 @@ RunRecord Campaign::RecordOfDeath(const JobResult& result) const {
                        ? death.summary
                        : absl::StrCat("exceeded the memory limit of ",
                                       options_.pool.worker_bytes >> 20, " MiB");
+  if (const NodeMemory& largest = result.largest_node; !largest.node.empty()) {
+    absl::StrAppend(&record.summary, "; ", largest.node, " used ",
+                    largest.bytes >> 20, " MiB");
+  }
   return record;
 }
 

@@ -114,6 +114,18 @@ std::uint64_t ResidentBytes(pid_t pid) {
   return static_cast<std::uint64_t>(pages * ::sysconf(_SC_PAGESIZE));
 }
 
+// Sets JobResult::largest_node if the nodes are what exceeds the limit.
+bool UsesTooMuchMemory(pid_t worker, std::uint64_t limit, JobResult* result) {
+  if (limit == 0) return false;
+  const std::uint64_t own = ResidentBytes(worker);
+  if (own > limit) return true;
+  if (result->real_ns < kTickMillis * 1'000'000) return false;
+  const std::optional<NodeMemory> largest =
+      LargestNodeIfAbove(worker, limit - own);
+  if (largest) result->largest_node = *largest;
+  return largest.has_value();
+}
+
 // The time of a clock; 0 if it cannot be read.
 std::int64_t NanosOf(clockid_t clock) {
   timespec now{};
@@ -333,8 +345,7 @@ bool WorkerPool::Overdue(Worker& worker, JobResult* result) {
   const bool hung = worker.overdue_ns.has_value();
   const bool explains = hung && worker.flags->polled &&
                         result->real_ns < *worker.overdue_ns + kTimeToExplain;
-  const bool fat = options_.worker_bytes > 0 &&
-                   ResidentBytes(worker.pid) > options_.worker_bytes;
+  const bool fat = UsesTooMuchMemory(worker.pid, options_.worker_bytes, result);
   if ((!hung || explains) && !fat) return false;
   ReadErrors(worker);
   result->fate = hung ? JobFate::kHung : JobFate::kOutOfMemory;

@@ -21,6 +21,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/campaign/worker_memory.h"
+
 namespace wringer::sim {
 
 // How a job ended.
@@ -42,6 +44,7 @@ struct JobResult {
   // If kHung or kOutOfMemory: the CPU time that the worker and its living
   // descendants had used when the job exceeded the limit.
   std::int64_t cpu_ns = 0;
+  NodeMemory largest_node{};  // if kOutOfMemory because of programs as nodes
 };
 
 // True if the worker died of a SIGKILL or SIGTERM that the pool did not send.
@@ -54,8 +57,8 @@ struct WorkerPoolOptions {
   // CPU time, so that slow runs on a busy machine are not reported. A blocked
   // worker is measured by real time.
   std::int64_t job_real_ns = 120'000'000'000;
-  // Resident memory; 0: no limit.
-  std::uint64_t worker_bytes = std::uint64_t{4} << 30;
+  // Resident memory, with that of programs as nodes; 0: no limit.
+  std::uint64_t worker_bytes = kWorkerBytesWithPrograms;
 };
 
 // A job that can explain its own hang calls this regularly. Returns true once

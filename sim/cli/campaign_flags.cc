@@ -100,9 +100,10 @@ void AddSweep(CommandLine* line) {
            "Number of runs; 0: only create the results directory, for --part");
   AddCount(app, "-j,--jobs", &sweep->workers,
            "Number of workers (default: one per core)");
-  AddQuantity(
-      app, "--worker-memory", settings::Dimension::kSize, &sweep->worker_bytes,
-      "Memory limit per worker, such as 2GiB; exceeding it is a finding");
+  AddQuantity(app, "--worker-memory", settings::Dimension::kSize,
+              &sweep->worker_bytes,
+              "Memory limit per worker and its programs, such as 2GiB; "
+              "exceeding it is a finding");
   AddDuration(app, "--run-limit", &sweep->run_ns,
               "Wall-clock time limit per run; exceeding it is a finding");
   AddSettings(app, &sweep->settings);

@@ -29,6 +29,7 @@
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/run_and_judge.h"
+#include "sim/harness/system/runs_on_host.h"
 
 namespace wringer::cli {
 namespace {
@@ -309,6 +310,10 @@ class Sweep {
         options_.worker_bytes.value_or(kDefaultWorkerBytes);
     limits.pool.job_real_ns = 0;
     for (const sim::PlannedScenario& planned : plan_->scenarios()) {
+      if (!options_.worker_bytes &&
+          sim::HostSystemOf(planned.scenario) != nullptr) {
+        limits.pool.worker_bytes = sim::kWorkerBytesWithPrograms;
+      }
       // Read the time limit from a drawn scenario, because with --swarm only
       // drawn scenarios have the values of --set.
       const sim::Scenario drawn =

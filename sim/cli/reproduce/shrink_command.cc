@@ -29,6 +29,7 @@
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/run_and_judge.h"
 #include "sim/harness/run.h"
+#include "sim/harness/system/runs_on_host.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/judge.h"
 
@@ -118,6 +119,8 @@ class ShrinkSession {
 
   void MakeProber() {
     sim::ParallelProberOptions options;
+    if (sim::HostSystemOf(scenario_) != nullptr)
+      options.worker_bytes = sim::kWorkerBytesWithPrograms;
     options.workers = Workers();
     options.budget_real_ns = options_.real_ns.value_or(kDefaultBudget);
     // A candidate scenario that takes much longer than the original run counts
