@@ -1,0 +1,163 @@
+"""Hostile guests, capsules and bundles cannot reach host files that they were not given (SECURITY.md).
+
+    isolation_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import os
+import pathlib
+import shutil
+import socket
+import stat
+import subprocess
+import sys
+import unittest
+
+import house
+import images_test
+from services_test import CHECK, HEAD, IDLE, command, file, guests
+
+SECRET = "the secret of the host"
+FAIL = "echo WRINGER always false it fails; " + IDLE
+# Every name that the supervisor writes or reads.
+OWN_NAMES = ["/.wringer/exchange/generated", "/.wringer/exchange/reports-1", "/.wringer/exchange/sdk.jsonl",
+             "/.wringer/exchange/other.jsonl", "/.wringer/exchange", "/.wringer/proc", "/.wringer", "/proc/net/unix",
+             "/proc/net", "/proc/20"]
+
+
+class WithCanary(images_test.WithImages):
+    @classmethod
+    def setUpClass(cls):
+        cls.base = images_test.tar_of({**images_test.programs(*images_test.TOOLS, "ln", "mkdir"), **images_test.USERS})
+
+    def setUp(self):
+        super().setUp()
+        self.host = pathlib.Path(self.path("host"))
+        for name in "file", "unix", "generated", "exchange/generated", "20", "a.jsonl", "tests.xml":
+            (self.host / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.host / name).write_text(f'<testsuite><testcase name="{SECRET}"><failure/></testcase></testsuite>')
+        before = self.snapshot()
+        self.addCleanup(lambda: self.assertEqual(self.snapshot(), before))
+
+    def snapshot(self):
+        return {path: path.lstat().st_ctime_ns for path in [self.host, *self.host.rglob("*")]}
+
+    def attempt(self, text, *more):
+        """The verdict does not matter, because a guest may break its own node."""
+        done = house.wringer("run", self.write("s.toml", HEAD + text), "--log", "node", "--cause-runs", "0", "--no-keep", *more,
+                             cwd=self.folder, env={"WRINGER_CACHE": self.path("cache")})
+        self.assertIn(done.returncode, range(3), done.stderr)
+        self.assertNotIn(SECRET, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+
+class Links(WithCanary):
+    def test_no_name_of_the_supervisor_leads_to_the_host(self):
+        use = ("for f in /proc/uptime /proc/self/net/unix /proc/self/stat; do read l < $f; echo $l; done; " + "(:); " * 20)[:-2]
+        image = self.image()
+        for name in OWN_NAMES:
+            for target in self.host, self.host / "file":
+                replace = (f"ln -s {target} {name}.new; mv -T {name} {name}.old; mv -T {name}.new {name}; "
+                           f"echo '<replaced>'; {use}")
+                with self.subTest(name=name, target=target.name):
+                    self.assertIn("<replaced>", self.attempt(
+                        guests("plain", run=replace + "; " + IDLE) + guests("boxed", image=image, run=replace + "; " + IDLE) + CHECK))
+
+    def test_reports_are_not_read_from_the_host(self):
+        for replace in f"rm -r {{reports}}; ln -s {self.host} {{reports}}", f"ln -s {self.host}/tests.xml {{reports}}/tests.xml":
+            self.assertIn("FAIL", self.attempt(guests("test", run=IDLE) + command(replace)))
+
+    def test_the_links_of_a_bundle_stay_in_the_bundle(self):
+        root = pathlib.Path(self.path("bundle/root"))
+        for name, source in images_test.programs("sh", "cat", "sleep").items():
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(source, root / name)
+        (root / "given").symlink_to(self.host)
+        bundle = f'bundle = {{ here = "/", directory = "{root.parent}" }}\n'
+        self.assertIn("does not exist", self.attempt(bundle + guests("db", folders=["/given"], run="cat /given/file; " + IDLE)))
+        # While the root of a node is built, the host is at /.host.
+        (root / "opt").symlink_to(f"/.host{self.host}")
+        (root / f".host{self.host}/new").mkdir(parents=True)
+        self.assertIn("Read-only file system", self.attempt(bundle + guests("db", folders=["/opt/new"], run=IDLE)))
+
+    def test_a_capsule_has_no_hash_of_a_file_that_was_not_given(self):
+        os.mkdir(self.path("given"))
+        os.symlink(self.host / "file", self.path("given/link"))
+        run = "mv /a /b; mkdir -p /a/given; : > /a/given/link; cat /a/given/link; " + FAIL
+        self.run_text(1, guests("db", image=self.image(), mounts=["given:/a/given"], run=run), keep=True)
+        capsule, = pathlib.Path(self.latest()).glob("findings/*/capsule.toml")
+        self.assertNotIn("/project/given/link", capsule.read_text())
+
+
+class Privileges(WithCanary):
+    def test_a_container_cannot_change_mounts(self):
+        text = guests("db", image=self.image(), run="setpriv --dump; " + IDLE) + CHECK
+        said = self.attempt(text)
+        self.assertIn("dac_override", said)
+        self.assertNotIn("sys_admin", said)
+        shell = subprocess.run([house.WRINGER, "replay", "s.toml", "--seed", "1", "--shell", "--out", self.results], cwd=self.folder,
+                               env=house.environment({"WRINGER_CACHE": self.path("cache")}), input="setpriv --dump\n",
+                               capture_output=True, text=True, check=False)
+        self.assertIn("bounding set: dac_override\n", shell.stdout, shell.stderr)
+
+    def test_sockets_and_fifos_of_the_host_are_refused(self):
+        os.mkdir(self.path("given"))
+        os.mkfifo(self.path("given/fifo"))
+        connect = "import socket; print('<', socket.socket(socket.AF_UNIX).connect_ex('/proc/self/cwd/link'), '>')"
+        with socket.socket(socket.AF_UNIX) as listener:
+            listener.bind(self.path("given/socket"))
+            listener.listen()
+            said = self.attempt(file("connect.py", connect) + CHECK + guests("db", folders=["given"], run=(
+                "ln -s /project/given/socket link; python3 -S /files/connect.py; echo x 1<> /project/given/fifo; " + IDLE)))
+        self.assertIn("< 111 >", said)
+        self.assertIn("Permission denied", said)
+
+    def test_a_saved_disk_is_harmless(self):
+        self.run_text(1, guests("db", run=f"""mkdir -m 3777 open; echo text > open/tool; chmod 6777 open/tool; mkfifo fifo
+ln -s {self.host}/file absolute; ln -s open/../.. up; ln -s open/tool inside; """ + FAIL), keep=True)
+        disk, = pathlib.Path(self.latest()).glob("findings/*/nodes/db")
+        self.assertEqual({str(path.relative_to(disk)): stat.filemode(path.lstat().st_mode) for path in disk.rglob("*")},
+                         {"open": "drwxr-xr-x", "open/tool": "-rwxr-xr-x", "fifo": "-rw-r--r--", "absolute": "-rw-r--r--",
+                          "up": "-rw-r--r--", "inside": "lrwxrwxrwx"})
+        self.assertEqual((disk / "absolute").read_text(), f"{self.host}/file")
+        self.assertEqual((disk / "inside").read_text(), "text\n")
+
+
+class Output(WithCanary):
+    def test_text_of_a_guest_is_escaped(self):
+        evil = r"\033]0;title\007\033[35m\r\302\233"
+        for name, run, keys in (("assertion", f"printf 'WRINGER always false {evil}: {evil}\\n'; " + IDLE, {}),
+                                ("exit", f"sleep 0.5; printf '{evil}\\n'; exit 1", {}),
+                                ("start", f"printf '{evil}\\n'; exit 1", {"ready": {"port": 1}}),
+                                ("crash", f"sleep 0.5; n=$(printf '{evil}'); ln -s /bin/sh $n; ./$n -c 'kill -SEGV $$'; " + IDLE, {})):
+            scenario = self.write("s.toml", HEAD + guests("db", run=run, **keys) + CHECK)
+            for words in ["run", scenario, "--log", "node", "--no-keep", "--cause-runs", "0"], ["sweep", scenario, "--seeds", "1..1"]:
+                with self.subTest(name=name, command=words[0]):
+                    done = subprocess.run([house.WRINGER, *words, "--out", self.results, "--color", "always"],
+                                          env=house.environment(None), capture_output=True, check=False)
+                    said = done.stdout + done.stderr
+                    self.assertIn(rb"\x1b]0;", said)
+                    self.assertNotRegex(said, rb"\x1b\]|\x1b\[35m|[\x07\r]|\xc2\x9b")
+
+    def test_replay_lists_the_paths_that_it_exposes(self):
+        os.symlink(self.host, self.path("innocent"))
+        self.run_text(1, guests("db", image=self.image(), mounts=["innocent:/a"], run=FAIL), keep=True)
+        top = os.path.realpath(self.folder)
+        self.assertIn(f"can read these host paths: {top}/host {top}/image.tar ", self.call(1, "replay", self.latest(), "--no-keep") + " ")
+        self.call(0, "bundle", self.latest(), "-o", "b.tar.zst")
+        self.assertNotIn("host paths", self.call(1, "replay", "b.tar.zst", "--no-keep"))
+        self.assertRegex(self.call(0, "replay", self.write("s.toml", HEAD + guests("db", run=IDLE) + CHECK), "--seed", "1"),
+                         "host paths: .*/etc .*/usr")
+
+
+class Memory(WithCanary):
+    def test_the_limit_of_a_worker_includes_its_nodes(self):
+        busy = "while :; do :; done"
+        for name, run in (("process", "exec python3 -S -c 'x = b\"a\" * (200 << 20)\nwhile True: pass'"),
+                          ("file", "dd if=/dev/zero of=/tmp/large bs=20M count=10; " + busy)):
+            with self.subTest(name):
+                scenario = self.write("s.toml", HEAD + guests("small", run=IDLE) + guests("large", run=run) + CHECK)
+                self.assertIn("memory limit of 150 MiB; large used", self.call(
+                    1, "sweep", scenario, "--seeds", "1..1", "-j", "1", "--worker-memory", "150MiB", "--out", self.results))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv))
