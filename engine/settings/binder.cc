@@ -39,9 +39,9 @@ class LineFinder {
 struct Place {
   const Table& top;  // the table of the whole file
   const Table& table;
-  std::string name;           // "replication.raft"; "" at the top
-  bool row = false;           // an element of an array of tables
-  std::uint32_t kinds = ~0u;  // if `row`: bit mask of its kinds
+  std::string name;                         // "replication.raft"; "" at the top
+  bool row = false;                         // an element of an array of tables
+  std::uint64_t kinds = ~std::uint64_t{0};  // if `row`: bit mask of its kinds
 };
 
 // Lists all keys, or only the first few if there are many.
@@ -96,7 +96,7 @@ bool ReportOtherKind(const DocEntry& entry, const Place& place,
   std::vector<Slice> takers;
   Slice kind;
   for (std::size_t i = 0; i < names.choices.size(); ++i) {
-    const std::uint32_t bit = std::uint32_t{1} << i;
+    const std::uint64_t bit = std::uint64_t{1} << i;
     const Slice name = names.at(i).name;
     if (place.kinds == bit) {
       kind = name;

@@ -22,9 +22,9 @@ std::optional<std::string> FieldText(const Field& field, const void* object,
 
 std::string InlineText(const Table& table, const void* object,
                        const void* standard) {
-  const std::uint32_t kinds = table.kinds_of_object != nullptr
+  const std::uint64_t kinds = table.kinds_of_object != nullptr
                                   ? table.kinds_of_object(object)
-                                  : ~std::uint32_t{0};
+                                  : ~std::uint64_t{0};
   std::vector<std::string> parts;
   for (const Field& field : table.fields) {
     if ((field.kinds & kinds) == 0) continue;

@@ -39,14 +39,14 @@ void CollectTables(const Table& table, Slice key, const std::string& path,
 
 }  // namespace
 
-const Field* Table::Find(Slice key, std::uint32_t of_kinds) const {
+const Field* Table::Find(Slice key, std::uint64_t of_kinds) const {
   for (const Field& field : fields) {
     if (field.key == key && (field.kinds & of_kinds) != 0) return &field;
   }
   return nullptr;
 }
 
-std::vector<Slice> Table::Keys(std::uint32_t of_kinds) const {
+std::vector<Slice> Table::Keys(std::uint64_t of_kinds) const {
   std::vector<Slice> out;
   for (const Field& field : fields) {
     if ((field.kinds & of_kinds) != 0 &&

@@ -46,7 +46,7 @@ struct Field {
   Bounds bounds;
   bool required = false;
   bool textual = false;  // a TOML string: --set need not quote it
-  std::uint32_t kinds = ~std::uint32_t{0};  // see Table::kinds_of
+  std::uint64_t kinds = ~std::uint64_t{0};  // see Table::kinds_of
 
   // For kValue. `read` stores the value in `object` or logs an error; `write`
   // returns the TOML text, or nullopt if the value is unset.
@@ -83,7 +83,7 @@ struct Field {
     required = true;
     return *this;
   }
-  Field& For(std::uint32_t only) {
+  Field& For(std::uint64_t only) {
     kinds = only;
     return *this;
   }
@@ -97,15 +97,15 @@ struct Table {
   const void* (*defaults)() = nullptr;
   // For an array of tables whose allowed keys depend on the kind of each row
   // (element): these return a bit mask of the kinds that a row may have.
-  std::uint32_t (*kinds_of)(const DocValue& row) = nullptr;
-  std::uint32_t (*kinds_of_object)(const void* object) = nullptr;
+  std::uint64_t (*kinds_of)(const DocValue& row) = nullptr;
+  std::uint64_t (*kinds_of_object)(const void* object) = nullptr;
   const EnumNames& (*kind_names)() = nullptr;
   // Checks across the keys of one object, after all were read.
   void (*finish)(const DocValue& table, void* object, DiagnosticLog*) = nullptr;
 
   // Returns the field `key` for rows of these `kinds`; null if there is none.
-  const Field* Find(Slice key, std::uint32_t kinds = ~std::uint32_t{0}) const;
-  std::vector<Slice> Keys(std::uint32_t kinds = ~std::uint32_t{0}) const;
+  const Field* Find(Slice key, std::uint64_t kinds = ~std::uint64_t{0}) const;
+  std::vector<Slice> Keys(std::uint64_t kinds = ~std::uint64_t{0}) const;
 };
 
 // The field that a dotted path names ("replication.raft.election"); null if

@@ -37,10 +37,10 @@ std::string Choices(const Field& field) {
       {{"\"", ""}});
 }
 
-std::string KindsText(std::uint32_t kinds) {
+std::string KindsText(std::uint64_t kinds) {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    if ((kinds & (std::uint32_t{1} << i)) != 0) {
+    if ((kinds & (std::uint64_t{1} << i)) != 0) {
       names.emplace_back(NameOf(static_cast<FaultKind>(i)));
     }
   }

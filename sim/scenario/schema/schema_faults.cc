@@ -12,13 +12,13 @@ namespace wringer::sim {
 namespace {
 
 template <typename... Kinds>
-constexpr std::uint32_t Of(Kinds... kinds) {
-  return ((std::uint32_t{1} << static_cast<unsigned>(kinds)) | ...);
+constexpr std::uint64_t Of(Kinds... kinds) {
+  return ((std::uint64_t{1} << static_cast<unsigned>(kinds)) | ...);
 }
 
 // A bit mask of the kinds for which `is` returns true.
-constexpr std::uint32_t Where(bool (*is)(const FaultKindInfo&)) {
-  std::uint32_t kinds = 0;
+constexpr std::uint64_t Where(bool (*is)(const FaultKindInfo&)) {
+  std::uint64_t kinds = 0;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
     if (is(kFaultKinds[i])) kinds |= Of(FaultKind(i));
   }
@@ -26,28 +26,28 @@ constexpr std::uint32_t Where(bool (*is)(const FaultKindInfo&)) {
 }
 
 using K = FaultKind;
-constexpr std::uint32_t kPartitions = Of(K::kPartition);
-constexpr std::uint32_t kLinks = Of(K::kLink);
-constexpr std::uint32_t kShards = Where([](const FaultKindInfo& kind) {
+constexpr std::uint64_t kPartitions = Of(K::kPartition);
+constexpr std::uint64_t kLinks = Of(K::kLink);
+constexpr std::uint64_t kShards = Where([](const FaultKindInfo& kind) {
   return kind.hits == FaultTargets::kShard;
 });
-constexpr std::uint32_t kOnNodes = Where([](const FaultKindInfo& kind) {
+constexpr std::uint64_t kOnNodes = Where([](const FaultKindInfo& kind) {
   return kind.hits == FaultTargets::kNodes;
 });
-constexpr std::uint32_t kLasting =
+constexpr std::uint64_t kLasting =
     Where([](const FaultKindInfo& kind) { return !kind.instant; });
 
-std::uint32_t KindsOfRow(const DocValue& row) {
+std::uint64_t KindsOfRow(const DocValue& row) {
   const DocEntry* kind = row.Find("do");
   if (kind != nullptr && kind->value.is_string()) {
     if (auto known = FindName<FaultKind>(kind->value.text)) {
       return Of(*known);
     }
   }
-  return ~std::uint32_t{0};
+  return ~std::uint64_t{0};
 }
 
-std::uint32_t KindsOfFault(const void* fault) {
+std::uint64_t KindsOfFault(const void* fault) {
   return Of(static_cast<const FaultSpec*>(fault)->kind);
 }
 

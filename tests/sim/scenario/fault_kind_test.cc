@@ -45,7 +45,7 @@ TEST(FaultKinds, TheirPhrasesNameWhatWasHit) {
 TEST(FaultKinds, TakeTheKeysThatTheyNeed) {
   const Table& rows = FindField("faults.timeline")->table();
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    const std::uint32_t bit = std::uint32_t{1} << i;
+    const std::uint64_t bit = std::uint64_t{1} << i;
     const FaultKindInfo& kind = kFaultKinds[i];
     EXPECT_EQ(rows.Find("for", bit) != nullptr, !kind.instant) << kind.name;
     EXPECT_EQ(rows.Find("node", bit) != nullptr,
