@@ -39,4 +39,4 @@ wringer_library(
   sim_programs_compose
   SOURCES compose/compose.cc
   DEPS engine_base absl::statusor
-  PRIVATE_DEPS reports_history sim_programs absl::strings)
+  PRIVATE_DEPS reports_history sim_programs absl::strings absl::time)

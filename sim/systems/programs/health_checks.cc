@@ -1,6 +1,7 @@
 #include "sim/systems/programs/health_checks.h"
 
 #include "absl/strings/str_cat.h"
+#include "engine/settings/units.h"
 #include "reports/history/utf8.h"
 #include "sim/systems/programs/spec/programs_spec.h"
 #include "sim/world/machine/world_setup.h"
@@ -38,9 +39,14 @@ void HealthChecks::Poll() {
     if (check.running != guest::CommandId{}) {
       // An attempt that has met a fault may hang, and would prove nothing.
       const bool stale = check.fault_changes != faults.changes();
-      if (!stale && now < check.started + kMaxHealthCheckTime) continue;
+      const Nanos timeout = GuestOf(testbed_.scenario, node).ready.timeout;
+      if (!stale && now < check.started + timeout) continue;
       guests_.KillCommand(node, check.running);
-      if (!stale) check.failure = "no result within 10 s";
+      if (!stale) {
+        check.failure =
+            "no result within " +
+            settings::FormatQuantity(timeout, settings::Dimension::kDuration);
+      }
     }
     const auto id = guests_.Run(node, check.command);
     check = {.command = check.command,

@@ -17,8 +17,6 @@
 
 namespace wringer::sim {
 
-inline constexpr Nanos kMaxHealthCheckTime = 10 * kSecond;
-
 class HealthChecks {
  public:
   // All arguments must outlive this object.

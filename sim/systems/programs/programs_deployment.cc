@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
+#include "engine/settings/units.h"
 #include "reports/history/describe.h"
 #include "reports/history/utf8.h"
 #include "sim/harness/system/runs_on_host.h"
@@ -116,6 +117,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   // These return what is wrong, or "".
   std::string WhyNotStarted(NodeId node) const;
   std::string StartGroups();
+  std::string ExplainLateStart(NodeId node);
   std::string AwaitFirstWrite();
 
   const ProgramsSpec& spec_;
@@ -275,23 +277,54 @@ bool ProgramsDeployment::IsReadyForCommands(NodeId node) const {
   });
 }
 
+std::string ProgramsDeployment::ExplainLateStart(NodeId node) {
+  const ReadySpec& ready = group(node).ready;
+  const std::string advice =
+      ready.port == 0 || IsListening(node, ready.port)
+          ? ""
+          : AdviceAboutPort(guests(), node, ready.port, "ready.port");
+  return absl::StrCat(
+      NodeName(node), " ", WhyNotStarted(node), " within ",
+      settings::FormatQuantity(ready.within, settings::Dimension::kDuration),
+      " of simulated time (ready.within). Last output:", output(node).Tail(),
+      guests().ExplainFailedStart(node, advice));
+}
+
 std::string ProgramsDeployment::StartGroups() {
+  std::vector<NodeId> waiting;
+  std::map<NodeId, std::set<NodeId>> awaited;  // by the waiting nodes
   for (const GuestSpec& row : spec_.guests) {
     for (const std::string& name : row.nodes) {
-      if (!Up(ParseNodeName(name))) Restart(ParseNodeName(name));
+      std::set<NodeId>& others =
+          awaited[waiting.emplace_back(ParseNodeName(name))];
+      for (const std::string& dependency : row.depends_on) {
+        for (const NodeId other : NodesCalled(scenario(), dependency))
+          others.insert(other);
+      }
     }
-    for (const std::string& name : row.nodes) {
-      const NodeId node = ParseNodeName(name);
-      if (AwaitStep([&] { return WhyNotStarted(node).empty(); })) continue;
-      const std::uint32_t port = row.ready.port;
-      const std::string advice =
-          port == 0 || IsListening(node, port)
-              ? ""
-              : AdviceAboutPort(guests(), node, port, "ready.port");
-      return absl::StrCat(name, " ", WhyNotStarted(node), kStepLimitText,
-                          ". Last output:", output(node).Tail(),
-                          guests().ExplainFailedStart(node, advice));
+  }
+  std::map<NodeId, Nanos> deadlines;  // of the nodes that are starting
+  const auto is_ready = [this](const auto& entry) {
+    return WhyNotStarted(entry.first).empty();
+  };
+  while (!waiting.empty() || !deadlines.empty()) {
+    for (const NodeId node : std::exchange(waiting, {})) {
+      if (!awaited[node].empty()) {
+        waiting.push_back(node);
+        continue;
+      }
+      if (!Up(node)) Restart(node);
+      deadlines[node] = world().now() + group(node).ready.within;
     }
+    const auto [next, deadline] = *std::ranges::min_element(
+        deadlines, {}, [](const auto& entry) { return entry.second; });
+    loop().RunFor(std::max<Nanos>(deadline - world().now(), 0), [&] {
+      return std::ranges::any_of(deadlines, is_ready) || StartFailed();
+    });
+    const auto ready = std::ranges::find_if(deadlines, is_ready);
+    if (ready == deadlines.end()) return ExplainLateStart(next);
+    for (auto& [node, others] : awaited) others.erase(ready->first);
+    deadlines.erase(ready);
   }
   return "";
 }
@@ -578,7 +611,10 @@ void ProgramsDeployment::RecheckNodes() {
     return std::ranges::all_of(Replicas(), is_ready);
   };
   if (all_ready()) return;
-  loop().RunFor(scenario().run.settle + kMaxHealthCheckTime, all_ready);
+  Nanos check_time = 0;
+  for (const GuestSpec& row : spec_.guests)
+    check_time = std::max(check_time, row.ready.timeout);
+  loop().RunFor(scenario().run.settle + check_time, all_ready);
   for (const NodeId node : Replicas()) {
     if (loop().over() || is_ready(node)) continue;
     facts.unready.push_back(

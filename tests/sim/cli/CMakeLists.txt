@@ -88,6 +88,8 @@ foreach(name programs program_guides services images isolation collections searc
   wringer_cli_test(${name} NEEDS_GUESTS)
 endforeach()
 
+wringer_cli_test(lifecycle NEEDS_GUESTS)
+
 # Sanitizers change the system calls of a guest, and make each start slow.
 if(NOT WR_SANITIZE)
   wringer_cli_test(wringerd_guest NEEDS_GUESTS)

@@ -264,8 +264,8 @@ class Scenarios(WithPrograms):
         for text in "✓ a checked once", "b not reached in this run", "✗ assertion failed: c n1 at 1 s: the reason":
             self.assertIn(text, said)
 
-    def test_rows_start_when_earlier_ones_are_ready(self):
-        self.run_text(0, SHELL + 'run = "sleep 3; echo up; sleep 99"\nready = { says = "up" }\n[[guests]]\nnodes = ["n2"]\n'
+    def test_a_node_starts_when_its_dependencies_are_ready(self):
+        self.run_text(0, SHELL + 'run = "sleep 3; echo up; sleep 99"\nready = { says = "up" }\n[[guests]]\nnodes = ["n2"]\ndepends_on = ["n1"]\n'
                       'run = "echo WRINGER always $(($(date +%s) > 1704067201)) {node} waited; sleep 99"\n')
 
     def test_a_start_that_fails_shows_the_last_lines(self):

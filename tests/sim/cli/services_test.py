@@ -170,10 +170,10 @@ class Restarts(WithScenarios):
 
 
 class Readiness(WithScenarios):
-    def test_later_groups_wait_for_health_checks_and_jobs(self):
+    def test_dependents_wait_for_health_checks_and_jobs(self):
         self.run_text(0, guests("db", run="sleep 3; >/tmp/up; " + IDLE, ready={"command": "test -e /tmp/up"}) +
-                      guests("migrate", role="job", run="test $(date +%S) -ge 3 && sleep 2") +
-                      guests("api", run="test $(date +%S) -ge 5 && " + IDLE) + CHECK)
+                      guests("migrate", role="job", depends_on=["db"], run="test $(date +%S) -ge 3 && sleep 2") +
+                      guests("api", depends_on=["migrate"], run="test $(date +%S) -ge 5 && " + IDLE) + CHECK)
 
     def test_a_job_is_retried_and_then_left_alone(self):
         job = guests("migrate", role="job", restart="on-failure",

@@ -10,9 +10,11 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "absl/time/time.h"
 #include "engine/base/status_macros.h"
 #include "engine/settings/shell_quoted.h"
 #include "engine/settings/toml_text.h"
+#include "engine/settings/units.h"
 #include "reports/history/json_values.h"
 #include "reports/history/utf8.h"
 #include "sim/systems/programs/spec/programs_checks.h"
@@ -109,6 +111,29 @@ std::string PlainName(Slice text) {
   return name;
 }
 
+bool HasHealthCheck(const Json& service) {
+  const Json& check = Member(service, "healthcheck");
+  return Member(check, "test").items.size() >= 2 &&
+         !Member(check, "disable").boolean;
+}
+
+// Reads a member such as "1m30s". Compose takes 0 to mean the default.
+absl::Duration DurationOr(const Json& object, Slice key,
+                          absl::Duration fallback) {
+  absl::Duration value;
+  return absl::ParseDuration(TextMember(object, key), &value) &&
+                 value > absl::ZeroDuration()
+             ? value
+             : fallback;
+}
+
+std::string QuotedDuration(absl::Duration value) {
+  return settings::Quoted(settings::FormatQuantity(
+      absl::ToInt64Nanoseconds(
+          std::clamp(value, absl::Milliseconds(1), absl::Hours(24))),
+      settings::Dimension::kDuration));
+}
+
 class ComposeConverter {
  public:
   ComposeConverter(const ComposeSource& source, const Json& project)
@@ -164,7 +189,8 @@ class ComposeConverter {
     if (!words.empty()) Set(key, settings::QuotedList(words));
   }
 
-  // A group starts when the earlier ones are ready, so dependencies come first.
+  // Groups that start together do so in their order, so dependencies come
+  // first.
   absl::Status Visit(const std::string& name) {
     const Json* const service = services_.Find(name);
     if (service == nullptr || done_.contains(name)) return absl::OkStatus();
@@ -185,6 +211,33 @@ class ComposeConverter {
       return TextMember(Member(Member(other, "depends_on"), name),
                         "condition") == "service_completed_successfully";
     });
+  }
+
+  // Returns the services that must be ready before this one starts. One that
+  // only has to be started is replaced by what it waits for itself.
+  StringSet AwaitedBy(const std::string& name, const Json& service) {
+    StringSet awaited;
+    const Json& dependencies = Member(service, "depends_on");
+    for (const std::string& other : dependencies.names) {
+      const auto known = awaited_.find(other);
+      if (known == awaited_.end()) continue;  // it was skipped
+      const Slice condition =
+          TextMember(Member(dependencies, other), "condition");
+      const bool has_check = HasHealthCheck(Member(services_, other));
+      if (condition == "service_healthy" && !has_check) {
+        Unsupported(name, absl::StrCat("depends_on: the image's HEALTHCHECK is "
+                                       "ignored; add `ready` to ",
+                                       other));
+      }
+      const bool only_started =
+          condition.empty() || condition == "service_started";
+      if (only_started && (has_check || IsJob(other))) {
+        awaited.insert(known->second.begin(), known->second.end());
+      } else {
+        awaited.insert(PlainName(other));
+      }
+    }
+    return awaited_[name] = awaited;
   }
 
   void AddGroup(const std::string& name, const Json& service) {
@@ -220,8 +273,7 @@ class ComposeConverter {
     AddVolumes(name, Member(service, "volumes"));
     const bool is_job = IsJob(name);
     if (is_job) Set("role", "\"job\"");
-    AddRestart(name, service, is_job);
-    if (!is_job) AddHealthCheck(name, Member(service, "healthcheck"));
+    AddLifecycle(name, service, is_job);
     for (std::size_t i = 0; i < service.names.size(); ++i) {
       const std::string& key = service.names[i];
       if (absl::c_linear_search(kHandledKeys, key) || key.starts_with("x-") ||
@@ -375,6 +427,13 @@ class ComposeConverter {
     SetList("mounts", mounts);
   }
 
+  void AddLifecycle(const std::string& name, const Json& service, bool is_job) {
+    const StringSet awaited = AwaitedBy(name, service);
+    SetList("depends_on", Words(awaited.begin(), awaited.end()));
+    AddRestart(name, service, is_job);
+    if (!is_job) AddHealthCheck(name, service);
+  }
+
   void AddRestart(const std::string& name, const Json& service, bool is_job) {
     const Json& deployed = Member(Member(service, "deploy"), "restart_policy");
     Slice policy = TextMember(service, "restart");
@@ -394,26 +453,32 @@ class ComposeConverter {
     }
   }
 
-  void AddHealthCheck(const std::string& name, const Json& check) {
-    Words words = WordsIn(Member(check, "test"));
-    if (words.size() < 2 || Member(check, "disable").boolean) {
+  void AddHealthCheck(const std::string& name, const Json& service) {
+    if (!HasHealthCheck(service)) {
       groups_ +=
-          "# ready = { port = ... }  # makes the later groups wait for this "
-          "one\n";
+          "# ready = { port = ... }  # makes its dependents and the load "
+          "wait\n";
       return;
     }
+    const Json& check = Member(service, "healthcheck");
+    Words words = WordsIn(Member(check, "test"));
     CheckWords(name, "healthcheck", words);
     const bool in_shell = words.front() == "CMD-SHELL";
     words.erase(words.begin());
     for (std::string& word : words) word = in_shell ? word : ShellQuoted(word);
-    Set("ready",
-        absl::StrCat(
-            "{ command = ", settings::Quoted(absl::StrJoin(words, " ")), " }"));
-    if (check.names.size() > 1) {
-      Unsupported(name,
-                  "healthcheck: intervals and retries are ignored; the check "
-                  "runs until it passes");
-    }
+    constexpr absl::Duration kDefault = absl::Seconds(30);
+    const absl::Duration timeout = DurationOr(check, "timeout", kDefault);
+    const std::int64_t retries =
+        reports::IntegerMember(check, "retries").value_or(0);
+    // By then, Docker has declared the container unhealthy.
+    const absl::Duration within =
+        DurationOr(check, "start_period", absl::ZeroDuration()) +
+        (retries > 0 ? retries : 3) *
+            (DurationOr(check, "interval", kDefault) + timeout);
+    Set("ready", absl::StrCat("{ command = ",
+                              settings::Quoted(absl::StrJoin(words, " ")),
+                              ", timeout = ", QuotedDuration(timeout),
+                              ", within = ", QuotedDuration(within), " }"));
   }
 
   const ComposeSource& source_;
@@ -423,6 +488,7 @@ class ComposeConverter {
   std::string groups_;
   StringSet begun_;
   StringSet done_;
+  StringMap<StringSet> awaited_;  // see AwaitedBy
   StringSet networks_;
   StringSet volumes_;
 };

@@ -1,5 +1,7 @@
 #include "sim/systems/programs/spec/programs_checks.h"
 
+#include <set>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -34,7 +36,7 @@ void CheckRoles(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                          "add run = \"COMMAND\"");
     } else if (role == NodeRole::kJob &&
                (group.restart == RestartPolicy::kAlways ||
-                group.ready != ReadySpec{})) {
+                HasReadyCondition(group))) {
       diagnostics->Error(path, "a job is ready when it has exited with code 0",
                          "remove `ready` and restart = \"always\"");
     }
@@ -72,6 +74,41 @@ void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   } else if (!names.empty() &&
              !IsReplica(NodeId(std::uint32_t(names.size())))) {
     diagnostics->Error("guests", "too many nodes", "remove some");
+  }
+}
+
+void CheckDependencies(const Scenario& scenario,
+                       DiagnosticsByPath* diagnostics) {
+  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  std::set<NodeId> started;
+  const auto can_start = [&](const GuestSpec& group) {
+    return absl::c_all_of(group.depends_on, [&](const std::string& name) {
+      return absl::c_all_of(NodesCalled(scenario, name), [&](NodeId node) {
+        return started.contains(node);
+      });
+    });
+  };
+  for (std::size_t count = ~std::size_t{0}; count != started.size();) {
+    count = started.size();
+    for (const GuestSpec& group : guests) {
+      if (!can_start(group)) continue;
+      for (const std::string& name : group.nodes)
+        started.insert(NodeNamed(scenario, name));
+    }
+  }
+  for (std::size_t i = 0; i < guests.size(); ++i) {
+    const std::string path = absl::StrCat("guests.", i, ".depends_on");
+    for (const std::string& name : guests[i].depends_on) {
+      if (!NodesCalled(scenario, name).empty()) continue;
+      diagnostics->Error(path, absl::StrCat("unknown node \"", name, "\""),
+                         "use a name or an alias from [[guests]]");
+    }
+    if (can_start(guests[i])) continue;
+    diagnostics->Error(
+        path,
+        "these nodes never start, because `depends_on` leads "
+        "to a cycle",
+        "remove one dependency; independent nodes start together");
   }
 }
 
@@ -402,6 +439,7 @@ Slice WhyNoHostName(Slice name) {
 std::vector<CrossCheck> ProgramsChecks() {
   return {{CheckGuests, {"guests"}},
           {CheckRoles, {"guests"}},
+          {CheckDependencies, {"guests"}},
           {CheckImages, {"guests", "bundle"}},
           {CheckSparedKinds, {"guests"}},
           {CheckOptions, {"options"}},

@@ -25,6 +25,8 @@ WR_ENUM_NAMES(sim::RestartPolicy, kAlways, "restart policy",
 namespace wringer::sim {
 namespace {
 
+constexpr Nanos kMaxStartTime = 86'400 * kSecond;
+
 struct CommandTimeCodec {
   using Type = CommandTime;
   using Phase = CommandTime::Phase;
@@ -82,8 +84,7 @@ const Table& OptionTable() {
 const Table& ReadyTable() {
   using S = ReadySpec;
   static const Table kTable = InlineTable<S>(
-      "When a node counts as ready. Each `[[guests]]` group starts once all "
-      "earlier groups are ready, and the load once all groups are.",
+      "When a node counts as ready. The load starts once all nodes are ready.",
       {Value<Count32, &S::port>(
            "port", "TCP port that the node must listen on; 0: none", "2379")
            .Between(0, 65535),
@@ -91,7 +92,14 @@ const Table& ReadyTable() {
                                   "\"ready to accept\""),
        Value<OptionalTextCodec, &S::command>(
            "command", "health check that must exit with code 0 on the node",
-           "\"pg_isready -h {ip}\"")});
+           "\"pg_isready -h {ip}\""),
+       Value<DurationCodec, &S::timeout>(
+           "timeout", "time limit of each attempt of the health check")
+           .Between(kMillisecond, kMaxStartTime),
+       Value<DurationCodec, &S::within>(
+           "within",
+           "time that the node may take to become ready at its first start")
+           .Between(kMillisecond, kMaxStartTime)});
   return kTable;
 }
 
@@ -110,6 +118,11 @@ const Table& GuestTable() {
            "role of the nodes (default: server if they have a program, "
            "otherwise driver). Jobs and drivers get only network faults",
            "\"driver\""),
+       Value<TextListCodec, &S::depends_on>(
+           "depends_on",
+           "names or aliases of the nodes that must be ready before these "
+           "first start",
+           "[\"db\"]"),
        Value<ChoiceCodec<RestartPolicy>, &S::restart>(
            "restart", "when the program is restarted after it exits",
            "\"on-failure\""),

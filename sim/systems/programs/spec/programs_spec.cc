@@ -98,6 +98,24 @@ NodeId NodeNamed(const Scenario& scenario, Slice name) {
              : NodeId(std::uint32_t(found - names.begin()) + 1);
 }
 
+std::vector<NodeId> NodesCalled(const Scenario& scenario, Slice name) {
+  std::vector<NodeId> nodes;
+  for (const GuestSpec& group : Programs(scenario).guests) {
+    for (const std::string& node : group.nodes) {
+      if (node == name || absl::c_linear_search(group.aliases, name))
+        nodes.push_back(NodeNamed(scenario, node));
+    }
+  }
+  return nodes;
+}
+
+bool HasReadyCondition(const GuestSpec& group) {
+  ReadySpec limits_only;
+  limits_only.timeout = group.ready.timeout;
+  limits_only.within = group.ready.within;
+  return group.ready != limits_only;
+}
+
 bool CanPinClients(const Scenario& scenario) {
   const auto& client = Programs(scenario).client;
   return client && (client->protocol != "command" ||

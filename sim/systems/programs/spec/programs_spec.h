@@ -27,6 +27,8 @@ struct ReadySpec {
   std::uint32_t port = 0;
   std::string says;
   std::string command;
+  Nanos timeout = 10 * kSecond;  // of each attempt of `command`
+  Nanos within = 60 * kSecond;   // of the node's first start
   bool operator==(const ReadySpec&) const = default;
 };
 
@@ -36,7 +38,8 @@ enum class RestartPolicy : std::uint8_t { kNo, kOnFailure, kAlways };
 struct GuestSpec {
   std::vector<std::string> nodes;
   std::vector<std::string> aliases;
-  std::optional<NodeRole> role;  // see RoleOf
+  std::optional<NodeRole> role;         // see RoleOf
+  std::vector<std::string> depends_on;  // see NodesCalled
   RestartPolicy restart = RestartPolicy::kNo;
   std::string image;
   std::string image_digest;  // in a capsule
@@ -129,6 +132,12 @@ NodeRole RoleOf(const GuestSpec& group);
 std::vector<std::string> HostNames(const Scenario& scenario);
 // Returns kNoNode if no group has this node.
 NodeId NodeNamed(const Scenario& scenario, Slice name);
+
+// Returns the nodes that have this name or alias.
+std::vector<NodeId> NodesCalled(const Scenario& scenario, Slice name);
+
+// True if `ready` has a port, a text or a command.
+bool HasReadyCondition(const GuestSpec& group);
 
 // True if some group has `leader_says`.
 bool KnowsLeader(const Scenario& scenario);

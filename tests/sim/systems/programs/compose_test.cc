@@ -73,6 +73,26 @@ TEST(Compose, OrdersGroupsByTheirDependencies) {
   EXPECT_EQ(converted.images.size(), 2u);
 }
 
+TEST(Compose, AServiceWaitsOnlyForWhatItsConditionsName) {
+  const ComposeScenario converted = Convert(R"(
+      "db": {"image": "a", "healthcheck": {"test": ["CMD", "up"]}},
+      "api": {"image": "a", "depends_on": {"db": {"condition": "service_healthy"}},
+              "healthcheck": {"test": ["CMD", "up"], "start_period": "1m30s",
+                              "interval": "2s", "timeout": "500ms", "retries": 4}},
+      "web": {"image": "a", "depends_on": {"api": {"condition": "service_started"}}},
+      "idle": {"image": "a", "scale": 0},
+      "other": {"image": "a", "depends_on": {"idle": {}}})");
+  const std::vector<GuestSpec> groups = GroupsOf(converted);
+  ASSERT_EQ(groups.size(), 4u);
+  EXPECT_EQ(groups[0].ready.timeout, 30 * kSecond);
+  EXPECT_EQ(groups[0].ready.within, 180 * kSecond);
+  EXPECT_EQ(groups[1].depends_on, Texts{"db"});
+  EXPECT_EQ(groups[1].ready.timeout, 500 * kMillisecond);
+  EXPECT_EQ(groups[1].ready.within, 100 * kSecond);
+  EXPECT_EQ(groups[2].depends_on, Texts{"db"});
+  EXPECT_EQ(groups[3].depends_on, Texts{});
+}
+
 TEST(Compose, KeepsReservedNamesAsAliases) {
   for (const std::string name : {"leader", "config", "c1", "n7"}) {
     const GuestSpec group =
@@ -98,9 +118,9 @@ TEST(Compose, ListsAllThatItLeavesOut) {
   const std::string all = absl::StrJoin(converted.unsupported, "\n");
   for (const Slice part :
        {"a: cap_add", "a: a_future_key", "a: secrets", "a: ports", "a: restart",
-        "a: deploy.resources", "a: networks.ipv4_address", "a: healthcheck",
-        "/two: in memory", "/three: mounted read-only", "/four: not shared",
-        "b: hostname", "c: skipped", "one network"}) {
+        "a: deploy.resources", "a: networks.ipv4_address", "/two: in memory",
+        "/three: mounted read-only", "/four: not shared", "b: hostname",
+        "c: skipped", "one network"}) {
     EXPECT_TRUE(absl::StrContains(all, part)) << part << " in\n" << all;
     EXPECT_TRUE(absl::StrContains(converted.toml, part)) << part;
   }
