@@ -13,6 +13,7 @@
 #define WR_SIM_LINUX_GUESTS_H_
 
 #include <array>
+#include <csignal>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -66,7 +67,8 @@ struct GuestNode {
   // "NAME=value". It adds to, or replaces, PATH, HOME and TZ. The last value
   // of a name counts.
   std::vector<std::string> environment{};
-  bool is_set_up = false;  // the disk already has the result of `setup`
+  bool is_set_up = false;     // the disk already has the result of `setup`
+  int stop_signal = SIGTERM;  // see Guests::Terminate
 };
 
 // One start of a shell command, with all its child processes.
@@ -361,7 +363,8 @@ class Guests {
   // Lets the thread of a SiteCall or FunctionEntry go on. Does nothing if it
   // has died.
   virtual void Release(NodeId node, std::uint64_t ticket) = 0;
-  // Sends SIGTERM to all processes. REQUIRES: Up.
+  // Sends the node's stop signal: in a container to the entry point, as Docker
+  // does, and elsewhere to all processes, as systemd does. REQUIRES: Up.
   virtual void Terminate(NodeId node) = 0;
   // True if a guest accepts TCP connections on this port of the node.
   virtual bool IsListening(NodeId node, std::uint16_t port) const = 0;

@@ -335,7 +335,8 @@ absl::StatusOr<Image> OpenUnpackedImage(const std::string& directory) {
       .environment = TextsOf(Member(config, "Env")),
       .volumes = Member(config, "Volumes").names,
       .user = std::string(TextMember(config, "User")),
-      .working_directory = std::string(TextMember(config, "WorkingDir"))};
+      .working_directory = std::string(TextMember(config, "WorkingDir")),
+      .stop_signal = std::string(TextMember(config, "StopSignal"))};
   // The node's own files are put there, and its root must be inside the image.
   for (const Slice path : {"", "/proc", "/sys", "/dev", "/files"}) {
     if (!ReadLinkTarget(absl::StrCat(image.root(), path))) continue;

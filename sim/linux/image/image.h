@@ -25,6 +25,7 @@ struct Image {
   std::vector<std::string> volumes{};
   std::string user{};
   std::string working_directory{};
+  std::string stop_signal{};  // "SIGINT"; may be empty
 
   std::string root() const { return directory + "/rootfs"; }
 };

@@ -148,6 +148,11 @@ struct SignalAction {
 using ProcessIds = std::array<std::uint32_t, 3>;
 
 struct Process {
+  // True for the first process of the node's own command, or of its setup.
+  bool IsEntryPoint() const {
+    return command && command->role != Command::Role::kExtra;
+  }
+
   pid_t host_id = 0;
   int id = 0;  // as the guests know it
   Descriptor pidfd{};

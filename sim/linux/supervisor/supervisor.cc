@@ -162,11 +162,7 @@ class Supervisor final : public Guests {
   void Release(NodeId node, std::uint64_t ticket) override {
     if (Up(node)) KernelOf(node).Release(ticket);
   }
-  void Terminate(NodeId node) override {
-    Kernel& kernel = KernelOf(node);
-    for (const auto& process : kernel.processes())
-      kernel.Signal(*process, SIGTERM);
-  }
+  void Terminate(NodeId node) override;
   bool IsListening(NodeId node, std::uint16_t port) const override {
     return Up(node) && Of(node).network->IsListening({kAnyAddress, port});
   }
@@ -563,6 +559,17 @@ void Supervisor::Stop(Machine& machine,
 void Supervisor::Kill(NodeId node) {
   WR_CHECK(Up(node));
   Stop(Of(node), [](SimDisk& disk) { disk.ProcessKill(); });
+}
+
+void Supervisor::Terminate(NodeId node) {
+  Kernel& kernel = KernelOf(node);
+  const GuestNode& settings = Of(node).node;
+  std::vector<Process*> targets;  // SIGKILL would change Kernel::processes
+  for (const auto& process : kernel.processes()) {
+    if (!settings.container || process->IsEntryPoint())
+      targets.push_back(process.get());
+  }
+  for (Process* target : targets) kernel.Signal(*target, settings.stop_signal);
 }
 
 std::vector<OutputLine> Supervisor::EndRun() {

@@ -138,6 +138,14 @@ absl::Status Configure(const Scenario& scenario, const image::Image& image,
                         "add `command` or `run`, or role = \"driver\"");
     }
   }
+  if (group.stop_signal.empty() && !image.stop_signal.empty()) {
+    const std::optional<int> signal = ParseSignal(image.stop_signal);
+    if (!signal) {
+      return GroupError("unknown STOPSIGNAL " + image.stop_signal,
+                        "set `stop_signal`");
+    }
+    node->stop_signal = *signal;
+  }
   std::vector<std::string> environment = {"HOME=" + user.home,
                                           "HOSTNAME=" + NodeName(id)};
   for (const auto* more :

@@ -68,6 +68,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   bool IsDriver(NodeId node) const override {
     return groups_.contains(node) && RoleOf(group(node)) != NodeRole::kServer;
   }
+  void Terminate(NodeId node) override;
 
   // ---- GuestDeployment ----
   DeathReport StopServer(Machine* host, Death death,
@@ -212,12 +213,14 @@ absl::Status ProgramsDeployment::Create(SetupCache* setups,
   std::vector<guest::GuestNode> nodes;
   for (const NodeId node : Replicas()) {
     const GuestSpec& row = group(node);
-    nodes.push_back({.runtime = &machine(node).runtime(),
-                     .disk = &machine(node).disk(),
-                     .aliases = row.aliases,
-                     .setup = ExpandPlaceholders(scenario(), node, row.setup),
-                     .command = ExpandPlaceholders(scenario(), node, row.run),
-                     .environment = environment});
+    nodes.push_back(
+        {.runtime = &machine(node).runtime(),
+         .disk = &machine(node).disk(),
+         .aliases = row.aliases,
+         .setup = ExpandPlaceholders(scenario(), node, row.setup),
+         .command = ExpandPlaceholders(scenario(), node, row.run),
+         .environment = environment,
+         .stop_signal = ParseSignal(row.stop_signal).value_or(SIGTERM)});
     for (const std::string& variable : row.environment) {
       nodes.back().environment.push_back(
           ExpandPlaceholders(scenario(), node, variable));
@@ -476,6 +479,17 @@ DeathReport ProgramsDeployment::StopServer(Machine* host, Death death,
   return report;
 }
 
+void ProgramsDeployment::Terminate(NodeId node) {
+  GuestDeployment::Terminate(node);
+  later_.Call(group(node).stop_grace_period,
+              [this, node, stopped = guests().MainCommand(node)] {
+                if (!Up(node) || guests().MainCommand(node) != stopped) return;
+                Log(node, absl::StrCat(kOwnLinePrefix,
+                                       "killed after stop_grace_period"));
+                Kill(node, Death::kProcess, {});
+              });
+}
+
 bool ProgramsDeployment::TakeMessage(const guest::OutputLine& line) {
   const NodeId node = line.command.node;
   return IsClient(node) ? client_programs_[node]->TakeAnswer(line)
@@ -559,7 +573,12 @@ void ProgramsDeployment::OnExit(const guest::CommandExit& exit) {
   if (IsClient(node)) return client_programs_[node]->OnExit(exit);
   if (health_->TakeExit(exit)) return;
   commands_->OnExit(exit, IsShuttingDown(node));
-  if (!TakeProgramExit(exit)) GuestDeployment::OnExit(exit);
+  if (IsShuttingDown(node) && !group(node).image.empty() &&
+      exit.command.id == guests().MainCommand(node)) {
+    Kill(node, Death::kProcess, {});  // a container ends with its entry point
+  } else if (!TakeProgramExit(exit)) {
+    GuestDeployment::OnExit(exit);
+  }
 }
 
 bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {

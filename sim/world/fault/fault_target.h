@@ -108,7 +108,7 @@ class FaultTarget {
   virtual std::uint64_t Resume(NodeId node) = 0;
 
   // Both are only for guests. REQUIRES: Up(node).
-  // Sends SIGTERM to all processes. The node stays up until it is killed.
+  // Sends the stop signal. The node may stay up until it is killed.
   virtual void Terminate(NodeId) {}
   // Returns how many TCP connections were reset.
   virtual std::uint64_t ResetConnections(NodeId) { return 0; }

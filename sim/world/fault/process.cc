@@ -121,7 +121,7 @@ class DeathInjector : public Injector {
     }
     AppendPart(&effect.text, total_.messages, "message lost", "messages lost");
     if (shuts_down() && ended_process_)
-      effect.text = "the processes received SIGTERM";
+      effect.text = "the stop signal was sent";
     if (effect.text.empty()) {
       effect.text =
           ended_process_ ? "the process was killed" : "the node stayed down";

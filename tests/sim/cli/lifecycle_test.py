@@ -43,5 +43,30 @@ class Starts(images_test.WithImages):
         self.assertIn("a cycle", self.run_text(2, guests("a", run=IDLE, depends_on=["b"]) + guests("b", run=IDLE, depends_on=["a"])))
 
 
+class Stops(images_test.WithImages):
+    def stop(self, code, run, signal="TERM", flush="0", config=None, **keys):
+        server = f"trap 'sleep {flush}; >/data/flushed; exit 0' {signal}; while :; do sleep 0.2; done"
+        return self.run_text(code, guests("app", image=self.image(**config or {}), run=run, **keys) + file("server.sh", server) +
+                             faults({"at": "500ms", "do": "shutdown", "node": "app", "for": "14s"}) +
+                             command("test -e /data/flushed", node="app"), "--set", "run.length=15s", "--log", "node")
+
+    def test_only_the_entry_point_gets_the_signal(self):
+        self.stop(0, "exec sh /files/server.sh")
+        self.assertIn("killed after stop_grace_period", self.stop(1, "trap : TERM; sh /files/server.sh; echo stopped"))
+
+    def test_a_container_ends_with_its_entry_point(self):
+        self.stop(1, "sh /files/server.sh & trap 'kill $!; exit' TERM; wait", flush="1")
+        self.stop(0, "sh /files/server.sh & trap 'kill $!; wait; exit' TERM; wait", flush="1")
+
+    def test_the_signal_comes_from_the_scenario_or_the_image(self):
+        self.stop(0, "exec sh /files/server.sh", "INT", config={"StopSignal": "SIGINT"})
+        self.stop(0, "exec sh /files/server.sh", "USR1", config={"StopSignal": "SIGINT"}, stop_signal="SIGUSR1")
+        self.assertIn("unknown signal", self.stop(2, IDLE, stop_signal="SIGNAL"))
+
+    def test_a_kill_follows_after_the_grace_period(self):
+        self.stop(1, "exec sh /files/server.sh", flush="11")
+        self.stop(0, "exec sh /files/server.sh", flush="11", stop_grace_period="12s")
+
+
 if __name__ == "__main__":
     unittest.main(argv=house.set_up(sys.argv))

@@ -30,12 +30,12 @@ using Words = std::vector<std::string>;
 
 // Keys of a service that become keys of the scenario, or that cannot matter.
 constexpr Slice kHandledKeys[] = {
-    "image",    "build",       "command",     "entrypoint",     "environment",
-    "user",     "working_dir", "hostname",    "container_name", "links",
-    "networks", "depends_on",  "healthcheck", "restart",        "volumes",
-    "deploy",   "scale",       "ports",       "expose",         "labels",
-    "logging",  "pull_policy", "platform",    "profiles",       "init",
-    "develop",  "annotations"};
+    "image",    "build",       "command",     "entrypoint",       "environment",
+    "user",     "working_dir", "hostname",    "container_name",   "links",
+    "networks", "depends_on",  "healthcheck", "restart",          "volumes",
+    "deploy",   "scale",       "ports",       "expose",           "labels",
+    "logging",  "pull_policy", "platform",    "profiles",         "init",
+    "develop",  "annotations", "stop_signal", "stop_grace_period"};
 
 constexpr char kDriverTemplate[] = R"(
 # A run needs something to check. Add a test driver, with your load and your tests:
@@ -431,6 +431,11 @@ class ComposeConverter {
     const StringSet awaited = AwaitedBy(name, service);
     SetList("depends_on", Words(awaited.begin(), awaited.end()));
     AddRestart(name, service, is_job);
+    SetText("stop_signal", TextMember(service, "stop_signal"));
+    if (absl::Duration grace;
+        absl::ParseDuration(TextMember(service, "stop_grace_period"), &grace)) {
+      Set("stop_grace_period", QuotedDuration(grace));
+    }
     if (!is_job) AddHealthCheck(name, service);
   }
 

@@ -77,6 +77,18 @@ void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   }
 }
 
+void CheckStopSignals(const Scenario& scenario,
+                      DiagnosticsByPath* diagnostics) {
+  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  for (std::size_t i = 0; i < guests.size(); ++i) {
+    const std::string& name = guests[i].stop_signal;
+    if (name.empty() || ParseSignal(name)) continue;
+    diagnostics->Error(absl::StrCat("guests.", i, ".stop_signal"),
+                       absl::StrCat("unknown signal \"", name, "\""),
+                       "write a name such as \"SIGINT\"");
+  }
+}
+
 void CheckDependencies(const Scenario& scenario,
                        DiagnosticsByPath* diagnostics) {
   const std::vector<GuestSpec>& guests = Programs(scenario).guests;
@@ -440,6 +452,7 @@ std::vector<CrossCheck> ProgramsChecks() {
   return {{CheckGuests, {"guests"}},
           {CheckRoles, {"guests"}},
           {CheckDependencies, {"guests"}},
+          {CheckStopSignals, {"guests"}},
           {CheckImages, {"guests", "bundle"}},
           {CheckSparedKinds, {"guests"}},
           {CheckOptions, {"options"}},

@@ -126,6 +126,14 @@ const Table& GuestTable() {
        Value<ChoiceCodec<RestartPolicy>, &S::restart>(
            "restart", "when the program is restarted after it exits",
            "\"on-failure\""),
+       Value<OptionalTextCodec, &S::stop_signal>(
+           "stop_signal",
+           "signal that the `shutdown` fault sends; unset: the image's "
+           "STOPSIGNAL, or SIGTERM",
+           "\"SIGINT\""),
+       Value<DurationCodec, &S::stop_grace_period>(
+           "stop_grace_period",
+           "time after the stop signal at which the node is killed"),
        Value<OptionalTextCodec, &S::image>(
            "image",
            "root file system: a `docker save` archive, an OCI layout or a "

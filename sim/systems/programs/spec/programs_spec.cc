@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -114,6 +115,29 @@ bool HasReadyCondition(const GuestSpec& group) {
   limits_only.timeout = group.ready.timeout;
   limits_only.within = group.ready.within;
   return group.ready != limits_only;
+}
+
+std::optional<int> ParseSignal(Slice text) {
+  constexpr Slice kNames[] = {
+      "HUP",  "INT",    "QUIT", "ILL",   "TRAP", "ABRT", "BUS",  "FPE",
+      "KILL", "USR1",   "SEGV", "USR2",  "PIPE", "ALRM", "TERM", "STKFLT",
+      "CHLD", "CONT",   "STOP", "TSTP",  "TTIN", "TTOU", "URG",  "XCPU",
+      "XFSZ", "VTALRM", "PROF", "WINCH", "IO",   "PWR",  "SYS"};
+  constexpr int kFirstRealTime = 34;
+  constexpr int kLast = 64;
+  const std::string upper = absl::AsciiStrToUpper(text);
+  Slice name = absl::StripPrefix(upper, "SIG");
+  if (const Slice* found = std::ranges::find(kNames, name);
+      found != std::end(kNames)) {
+    return int(found - kNames) + 1;
+  }
+  const int base = absl::ConsumePrefix(&name, "RTMIN")   ? kFirstRealTime
+                   : absl::ConsumePrefix(&name, "RTMAX") ? kLast
+                                                         : 0;
+  int offset = 0;
+  if (!name.empty() && !absl::SimpleAtoi(name, &offset)) return std::nullopt;
+  if (offset <= -base || offset > kLast - base) return std::nullopt;
+  return base + offset;
 }
 
 bool CanPinClients(const Scenario& scenario) {

@@ -41,6 +41,8 @@ struct GuestSpec {
   std::optional<NodeRole> role;         // see RoleOf
   std::vector<std::string> depends_on;  // see NodesCalled
   RestartPolicy restart = RestartPolicy::kNo;
+  std::string stop_signal;  // see ParseSignal; empty: the image's, or SIGTERM
+  Nanos stop_grace_period = 10 * kSecond;
   std::string image;
   std::string image_digest;  // in a capsule
   std::optional<std::vector<std::string>> entrypoint;
@@ -138,6 +140,10 @@ std::vector<NodeId> NodesCalled(const Scenario& scenario, Slice name);
 
 // True if `ready` has a port, a text or a command.
 bool HasReadyCondition(const GuestSpec& group);
+
+// Reads "SIGINT", "int", "2" or "SIGRTMIN+3". The result is the number on
+// x86-64 Linux.
+std::optional<int> ParseSignal(Slice text);
 
 // True if some group has `leader_says`.
 bool KnowsLeader(const Scenario& scenario);

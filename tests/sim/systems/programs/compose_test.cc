@@ -32,6 +32,7 @@ TEST(Compose, TakesOverAService) {
       "image": "library/postgres:17", "container_name": "pg",
       "entrypoint": null, "command": ["sh", "-c", "echo $$HOME \"x\""],
       "environment": {"A": "1", "UNSET": null, "LINES": "a\nb"},
+      "stop_signal": "SIGINT", "stop_grace_period": "1m0s",
       "user": "999:999", "working_dir": "/srv", "restart": "unless-stopped",
       "networks": {"default": {"aliases": ["sql"]}},
       "healthcheck": {"test": ["CMD", "pg_isready", "-d", "my db"]},
@@ -47,6 +48,8 @@ TEST(Compose, TakesOverAService) {
   EXPECT_EQ(db.entrypoint, std::nullopt);
   EXPECT_EQ(db.command, (Texts{"sh", "-c", "echo $HOME \"x\""}));
   EXPECT_EQ(db.environment, (Texts{"A=1", "LINES=a\nb"}));
+  EXPECT_EQ(db.stop_signal, "SIGINT");
+  EXPECT_EQ(db.stop_grace_period, 60 * kSecond);
   EXPECT_EQ(db.user, "999:999");
   EXPECT_EQ(db.workdir, "/srv");
   EXPECT_EQ(db.restart, RestartPolicy::kAlways);
@@ -91,6 +94,15 @@ TEST(Compose, AServiceWaitsOnlyForWhatItsConditionsName) {
   EXPECT_EQ(groups[1].ready.within, 100 * kSecond);
   EXPECT_EQ(groups[2].depends_on, Texts{"db"});
   EXPECT_EQ(groups[3].depends_on, Texts{});
+}
+
+TEST(Compose, SignalsAreWrittenAsDockerAcceptsThem) {
+  for (const Slice name : {"SIGQUIT", "quit", "3"})
+    EXPECT_EQ(ParseSignal(name), 3) << name;
+  EXPECT_EQ(ParseSignal("SIGWINCH"), 28);
+  EXPECT_EQ(ParseSignal("SIGRTMIN+3"), 37);
+  for (const Slice name : {"", "SIG", "0", "65", "RTMAX+1", "SIGNAL"})
+    EXPECT_EQ(ParseSignal(name), std::nullopt) << name;
 }
 
 TEST(Compose, KeepsReservedNamesAsAliases) {

@@ -219,7 +219,7 @@ TEST_F(ProgramTriggers, AShutdownSignalsFirstAndRestartsInTheEnd) {
   cluster_.RunTo(11);
   EXPECT_TRUE(cluster_.Up(N(2)));
   EXPECT_NE(cluster_.Runtime(N(2))->incarnation(), before);
-  EXPECT_EQ(Entry().effect.text, "the processes received SIGTERM");
+  EXPECT_EQ(Entry().effect.text, "the stop signal was sent");
 }
 
 TEST_F(ProgramTriggers, ANodeThatIsDownGetsNoSignal) {
