@@ -17,6 +17,7 @@ add_subdirectory(scripts)
 add_subdirectory(fuzz)
 add_subdirectory(real)
 add_subdirectory(recipes)
+add_subdirectory(bench/search)
 # It looks at every library defined before it.
 add_subdirectory(lint)
 find_package(benchmark QUIET)
