@@ -38,6 +38,14 @@ using Phase = CommandTime::Phase;
 constexpr Nanos kStepLimit = 60 * kSecond;
 constexpr char kStepLimitText[] = " within 60 simulated seconds";
 
+// A Compose file does not say which services are one-shot. So any container may
+// be, unless something marks it as a server.
+bool MayComplete(const GuestSpec& group) {
+  if (group.role) return group.role == NodeRole::kJob;
+  return !group.image.empty() && group.restart != RestartPolicy::kAlways &&
+         !HasReadyCondition(group);
+}
+
 class ProgramsDeployment final : public GuestDeployment, private StoreClients {
  public:
   explicit ProgramsDeployment(Testbed* testbed)
@@ -66,7 +74,9 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
 
   // ---- FaultTarget ----
   bool IsDriver(NodeId node) const override {
-    return groups_.contains(node) && RoleOf(group(node)) != NodeRole::kServer;
+    return groups_.contains(node) &&
+           (RoleOf(group(node)) != NodeRole::kServer ||
+            finished_jobs_.contains(node));
   }
   void Terminate(NodeId node) override;
 
@@ -587,8 +597,15 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
       !IsUnexpectedExit(exit)) {
     return false;
   }
-  if (RoleOf(group(node)) == NodeRole::kJob && exit.code == 0) {
+  if (MayComplete(group(node)) && exit.code == 0) {
     finished_jobs_.insert(node);
+    if (!group(node).image.empty()) guests().KillCommand(node, exit.command.id);
+    if (!group(node).role) {
+      const std::string note =
+          NodeName(node) + " exited with code 0, and counts as a job";
+      guest_result().remarks.emplace_back("one-shot", note);
+      testbed().result.caveats.push_back(note);
+    }
     return true;
   }
   // A file system that has become read-only needs a restart of the node. The

@@ -67,6 +67,15 @@ class Stops(images_test.WithImages):
         self.stop(1, "exec sh /files/server.sh", flush="11")
         self.stop(0, "exec sh /files/server.sh", flush="11", stop_grace_period="12s")
 
+    def test_a_container_may_complete_unless_it_is_marked_as_a_server(self):
+        def run(code, exit_code, **keys):
+            once = guests("seed", image=self.image(), run=f"echo once; echo run >> /data/runs; sleep 0.2; exit {exit_code}", **keys)
+            return self.run_text(code, guests("db", run=IDLE) + once + command('test "$(cat /data/runs)" = run', node="seed") +
+                                 faults({"at": "500ms", "do": "crash", "node": "all", "for": "100ms"}))
+        self.assertIn("seed exited with code 0, and counts as a job", run(0, 0))
+        for exit_code, keys in (1, {}), (0, {"role": "server"}), (0, {"ready": {"says": "once"}}):
+            self.assertIn("seed halted", run(1, exit_code, **keys))
+
 
 if __name__ == "__main__":
     unittest.main(argv=house.set_up(sys.argv))
