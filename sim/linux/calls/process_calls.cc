@@ -77,6 +77,17 @@ void NoteCodeOfProgram(Thread& thread) {
   }
 }
 
+// Under Docker, the entry point is process 1 and inherits all orphans.
+void AdoptOrphansInContainer(Thread& thread) {
+  if (thread.kernel.sandbox().container() == nullptr ||
+      !thread.process.IsEntryPoint()) {
+    return;
+  }
+  thread.tracee.Inject(kSyscallInstruction, SYS_prctl,
+                       {PR_SET_CHILD_SUBREAPER, 1});
+  thread.process.is_subreaper = true;
+}
+
 Outcome Execute(Thread& thread) {
   Process& process = thread.process;
   Kernel& kernel = thread.kernel;
@@ -85,8 +96,8 @@ Outcome Execute(Thread& thread) {
     if (other.get() != &thread) others.push_back(&other->tracee);
   }
   const std::int64_t result = thread.tracee.RunExec(others);
-  if (const std::string program = std::exchange(process.launches, "");
-      result != 0 && !program.empty()) {
+  const std::string program = std::exchange(process.launches, "");
+  if (result != 0 && !program.empty()) {
     // This process has no code that could handle the error.
     kernel.run().on_line({.command = process.origin,
                           .at = kernel.runtime()->busy_until(),
@@ -133,6 +144,7 @@ Outcome Execute(Thread& thread) {
   }
   NoteCodeOfProgram(thread);
   Sandbox::PrepareProgram(thread.tracee, kernel.RandomBytes(16));
+  if (!program.empty()) AdoptOrphansInContainer(thread);
   if (process.vfork_parent != nullptr) {
     kernel.Wake(*std::exchange(process.vfork_parent, nullptr));
   }
@@ -208,7 +220,8 @@ Outcome ControlProcess(Thread& thread) {
     case kGetAuxv:  // it would lead the program to the host's vDSO
       return thread.Refuse("prctl(PR_GET_AUXV)", EINVAL);
     case PR_SET_CHILD_SUBREAPER:
-      return thread.Unsupported("prctl(PR_SET_CHILD_SUBREAPER)", EINVAL);
+      thread.process.is_subreaper = thread.arg(1) != 0;
+      return Outcome::Pass();
     default:
       return Outcome::Pass();
   }
@@ -225,8 +238,7 @@ void AddProcessCalls(CallTable* table) {
   table->Handle({SYS_wait4, SYS_waitid}, WaitForChild);
   table->Handle({SYS_prctl}, ControlProcess,
                 Partial("`PR_SET_DUMPABLE` and `PR_SET_TSC` are ignored. "
-                        "`PR_SET_SECCOMP` and `PR_GET_AUXV` are refused. "
-                        "`PR_SET_CHILD_SUBREAPER` is unsupported."));
+                        "`PR_SET_SECCOMP` and `PR_GET_AUXV` are refused."));
   table->Handle({SYS_set_tid_address}, [](Thread& thread) {
     thread.clear_child_tid = thread.arg(0);
     return Outcome::Pass();

@@ -148,7 +148,14 @@ void Kernel::TellOfEnd(Process& process) {
   for (const auto& other : processes_) {
     if (other->parent == &process) orphans.push_back(other.get());
   }
-  for (Process* orphan : orphans) orphan->parent = nullptr;
+  Process* reaper = process.parent;
+  while (reaper != nullptr && !reaper->is_subreaper) reaper = reaper->parent;
+  for (Process* orphan : orphans) {
+    orphan->parent = reaper;
+    if (reaper != nullptr) orphan->parent_thread = reaper->id;
+  }
+  // It also inherits the children that have already ended.
+  if (reaper != nullptr && reaper != process.parent) NoteSignal(*reaper);
   for (Process* orphan : orphans) Signal(*orphan, orphan->parent_death_signal);
   ScheduleTurn();
 }

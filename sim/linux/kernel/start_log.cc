@@ -76,6 +76,12 @@ auto FindMarkedLine(const std::deque<std::string>& lines,
   });
 }
 
+// True for "can only run as pid 1", but not for a line about a PID file.
+bool MentionsPid(Slice line) {
+  const std::string lower = absl::AsciiStrToLower(line);
+  return HasMarker(lower, "pid ", true) && !absl::StrContains(lower, "file");
+}
+
 // Interpreters try to cache compiled code beside their libraries.
 bool IsCodeCache(Slice path) { return absl::StrContains(path, "__pycache__"); }
 
@@ -208,6 +214,10 @@ std::string StartLog::RefusalList() const {
 }
 
 std::string StartLog::AdviceForMissingProgram(const std::string& name) const {
+  if (has_image_) {
+    return absl::StrCat("the image lacks ", name,
+                        " or its interpreter. Add it, or correct the command");
+  }
   const bool has_directory = absl::StrContains(name, '/');
   if (has_directory && name.front() != '/') {
     return absl::StrCat(name, " is relative to the node's disk, ", kDataFolder,
@@ -240,11 +250,17 @@ std::string StartLog::AdviceForMissingProgram(const std::string& name) const {
 }
 
 std::string StartLog::AdviceFromOutput() const {
-  if (has_image_) return "";
+  if (has_image_ && !lines_.empty() && MentionsPid(lines_.back())) {
+    return "the entry point is not process 1, because Wringer needs that "
+           "process to start commands and restart programs. If it is an init "
+           "system such as s6-overlay, set `entrypoint` to the service itself";
+  }
   for (auto line = lines_.rbegin(); line != lines_.rend(); ++line) {
     if (absl::StrContains(*line, "error while loading shared libraries")) {
-      return "a shared library is missing. Install it, or add its directory "
-             "to `folders`";
+      return absl::StrCat("a shared library is missing. ",
+                          has_image_ ? "Add it to the image"
+                                     : "Install it, or add its directory to "
+                                       "`folders`");
     }
     // "/bin/sh: 1: exec: etcd: not found", or bash's "command not found".
     const std::vector<Slice> parts = absl::StrSplit(*line, ": ");
@@ -269,7 +285,6 @@ std::string StartLog::AdviceFromOutput() const {
 }
 
 std::string StartLog::AdviceFromRefusals() const {
-  if (has_image_) return "";
   for (const auto& [key, entry] : refusals_) {
     if (entry.error != ENOSPC) continue;
     return "the node's disk is full, and sparse files count at their full "
@@ -279,7 +294,7 @@ std::string StartLog::AdviceFromRefusals() const {
     const bool is_read_only =
         entry.error == EROFS ||
         (entry.error == ENOENT && absl::StartsWith(key.second, kWritePrefix));
-    if (!is_read_only || IsCodeCache(key.second)) continue;
+    if (!is_read_only || IsCodeCache(key.second) || has_image_) continue;
     return absl::StrCat("guests can write only to ", kDataFolder,
                         " (the disk), /tmp and /run. Configure ", key.first,
                         " to keep its files there");

@@ -171,6 +171,7 @@ struct Process {
   Thread* vfork_parent = nullptr;  // waits until our execve or end
   int parent_thread = 0;           // its exit sends `parent_death_signal`
   int parent_death_signal = 0;
+  bool is_subreaper = false;  // it adopts the orphans among its descendants
   // After F_SETOWN, the real kernel may send it SIGIO during any call of any
   // guest, so the supervisor looks at its pending signals after each turn.
   bool owns_descriptors = false;

@@ -77,5 +77,18 @@ class Stops(images_test.WithImages):
             self.assertIn("seed halted", run(1, exit_code, **keys))
 
 
+class ProcessOne(images_test.WithImages):
+    def test_the_entry_point_adopts_orphans(self):
+        orphan = "sleep 0.1; read -r _ _ _ parent _ < /proc/$$/stat; " + assertion('test $parent = $1', "adopted")
+        self.run_text(0, guests("app", image=self.image(), run="(sh /files/orphan.sh $$ &); " + IDLE) + file("orphan.sh", orphan))
+
+    def test_an_entry_point_that_must_be_process_1_is_told_why_it_is_not(self):
+        def start(run):
+            return self.run_text(2, guests("app", image=self.image(), run=run, ready={"port": 80}) + CHECK)
+        self.assertIn("help: the entry point is not process 1, because", start("test $$ = 1 || echo can only run as pid 1; exit 100"))
+        self.assertNotIn("process 1", start("echo the PID file exists; exit 1"))
+        self.assertIn("help: the image lacks server", start("server"))
+
+
 if __name__ == "__main__":
     unittest.main(argv=house.set_up(sys.argv))

@@ -1,4 +1,5 @@
 """What a process can find out about itself and others in /proc, and its CPU clocks."""
+import ctypes
 import os
 import resource
 import signal
@@ -183,6 +184,21 @@ def probe_cpu_timer_setting():
     signal.setitimer(signal.ITIMER_VIRTUAL, 1000, 2000)
     left, interval = signal.setitimer(signal.ITIMER_VIRTUAL, 0)
     return 900 < left < 1001, interval, signal.getitimer(signal.ITIMER_VIRTUAL)
+
+
+def probe_a_subreaper_adopts_orphans():
+    set_child_subreaper = 36
+    results = []
+    ctypes.CDLL(None).prctl(set_child_subreaper, 1, 0, 0, 0)
+    for parent_lives, orphan_lives in (0, 0.05), (0.05, 0):
+        child = os.fork()
+        if child == 0:
+            is_parent = os.fork() != 0
+            time.sleep(parent_lives if is_parent else orphan_lives)
+            os._exit(1 if is_parent else 2)
+        results += [os.waitpid(child, 0)[1] >> 8, os.wait()[1] >> 8]
+    ctypes.CDLL(None).prctl(set_child_subreaper, 0, 0, 0, 0)
+    return results
 
 
 run(globals())
