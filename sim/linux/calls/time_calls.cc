@@ -307,7 +307,8 @@ void AddTimeCalls(CallTable* table) {
   table->Handle({SYS_clock_getres, SYS_gettimeofday, SYS_time}, ReadClock);
   table->Handle({SYS_clock_gettime, SYS_times}, ReadClock,
                 Partial("CPU time counts syscalls (1 µs) and clock "
-                        "readings (40 ns). Computing takes no time."));
+                        "readings (40 ns, or 2 µs for every seventh in a row). "
+                        "Computing takes no time."));
   table->Handle({SYS_nanosleep}, Sleep);
   table->Handle({SYS_clock_nanosleep}, Sleep,
                 Partial("CPU-time clocks are refused. A sleep is not affected "

@@ -34,7 +34,15 @@ wringer_vdso_code:
   jb 3f
   decq 16(%r8)
   addq $40, (%r8)
-  mov (%r8), %rax
+  mov $100, %eax
+  sub 16(%r8), %eax
+  xor %edx, %edx
+  mov $7, %ecx
+  div %ecx
+  test %edx, %edx
+  jnz 1f
+  addq $2000, (%r8)
+1:mov (%r8), %rax
   mov $0x921, %ecx
   bt %edi, %ecx
   jnc 2f

@@ -14,14 +14,24 @@ namespace wringer::sim::guest {
 
 // The code in shared_page.cc knows the offsets of the first three members.
 struct SharedPage {
-  Nanos monotonic;  // each reading adds kClockReadingCost
+  Nanos monotonic;  // each reading advances it; see CostOfReadings
   Nanos wall_minus_monotonic;
   // At 0, a reading is a trapped call. So a loop that polls the clock lets
   // other threads run.
   std::int64_t readings_left;
   char scratch[256];  // for arguments of the supervisor's calls; always stale
 };
-inline constexpr Nanos kClockReadingCost = 40;
+
+// The code in shared_page.cc also knows the following numbers.
+inline constexpr std::int64_t kReadingsPerCall = 100;
+
+// The time that the first `count` clock readings after a trapped call take.
+// Computing takes no time, so every seventh reading is slow. That ends loops
+// which double their work until it takes a microsecond, as .NET's do. The
+// period is odd, so that it cannot always miss the second reading of a pair.
+constexpr Nanos CostOfReadings(std::int64_t count) {
+  return count * 40 + count / 7 * 2000;
+}
 
 // Addresses in guests.
 inline constexpr std::uint64_t kVdsoAddress = 0x7e00'0000'0000;

@@ -6,7 +6,6 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr std::int64_t kReadingsPerCall = 100;
 constexpr time_t kLatestSecond = 4'000'000'000;  // the year 2096
 
 }  // namespace
@@ -50,15 +49,15 @@ Nanos GuestClock::Collect() {
   // A guest can write to the page, so do not trust it.
   const std::int64_t left =
       std::clamp<std::int64_t>(page_->readings_left, 0, kReadingsPerCall);
-  const Nanos used = (kReadingsPerCall - left) * kClockReadingCost;
+  const Nanos used = CostOfReadings(kReadingsPerCall - left);
   latest_ += used;
   return used;
 }
 
 Nanos GuestClock::ReadForGuest() {
   if (!HasReadingsLeft()) return page_->monotonic;
-  --page_->readings_left;
-  return page_->monotonic += kClockReadingCost;
+  const std::int64_t count = kReadingsPerCall - --page_->readings_left;
+  return page_->monotonic += CostOfReadings(count) - CostOfReadings(count - 1);
 }
 
 IntervalTimer::IntervalTimer(NodeRuntime* runtime, GuestClock* clock,

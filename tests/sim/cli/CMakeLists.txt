@@ -89,6 +89,7 @@ foreach(name programs program_guides services images isolation collections searc
 endforeach()
 
 wringer_cli_test(lifecycle NEEDS_GUESTS)
+wringer_cli_test(runtimes NEEDS_GUESTS)
 
 # Sanitizers change the system calls of a guest, and make each start slow.
 if(NOT WR_SANITIZE)
