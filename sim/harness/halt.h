@@ -21,6 +21,8 @@ struct Halt {
   // A process died of a signal such as SIGSEGV, or of memory corruption. Unlike
   // an exit or an abort, that is never a deliberate reaction to a damaged disk.
   bool faulted = false;
+  // With `faulted`: a sanitizer has found an error. The process may still run.
+  bool is_sanitizer_report = false;
   // It is known that none of the node's disk calls has failed since its program
   // started. Errors of an earlier process do not explain this halt.
   bool disk_calls_succeeded = false;

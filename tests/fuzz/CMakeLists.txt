@@ -94,7 +94,7 @@ wringer_fuzzer(
 wringer_fuzzer(
   drivers_fuzz
   SOURCE drivers_fuzz.cc
-  DEPS reports_exchanges sim_drivers sim_programs_compose
+  DEPS reports_exchanges sim_drivers sim_guest_deployment sim_programs_compose
   CORPUS tests/testdata/fuzz/drivers)
 wringer_fuzzer(
   query_fuzz

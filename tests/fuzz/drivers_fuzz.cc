@@ -7,6 +7,7 @@
 #include "engine/base/check.h"
 #include "reports/exchanges/check_exchanges.h"
 #include "reports/history/exchanges.h"
+#include "sim/linux/deployment/sanitizer_reports.h"
 #include "sim/systems/programs/compose/compose.h"
 #include "sim/systems/programs/drivers/antithesis.h"
 #include "sim/systems/programs/drivers/junit.h"
@@ -23,8 +24,10 @@ void TakeDriverOutput(Slice text) {
   CallRecorder calls(&world, &history, /*max_value_size=*/0);
   calls.set_on_write_acked([](NodeId) {});
   OperationLog log(&calls);
+  SanitizerReader sanitizers;
   for (const Slice line : absl::StrSplit(text, '\n')) {
     ParseSdkRecord(line).IgnoreError();
+    sanitizers.Add(0, line);
     log.Add(1, line,
             line.size() % 2 == 0 ? reports::Phase::kLoad
                                  : reports::Phase::kFinal)

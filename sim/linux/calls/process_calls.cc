@@ -1,5 +1,6 @@
 // Syscalls that start, end and wait for threads and processes.
 #include <sched.h>
+#include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -227,6 +228,14 @@ Outcome ControlProcess(Thread& thread) {
   }
 }
 
+// Sanitizers make sure that addresses are not randomized.
+Outcome UsePersonality(Thread& thread) {
+  constexpr int kQuery = -1;
+  const int wanted = thread.int_arg(0);
+  if (wanted == kQuery || wanted == ADDR_NO_RANDOMIZE) return ADDR_NO_RANDOMIZE;
+  return thread.Unsupported("personality", EPERM);
+}
+
 }  // namespace
 
 void AddProcessCalls(CallTable* table) {
@@ -259,10 +268,12 @@ void AddProcessCalls(CallTable* table) {
   table->Refuse(
       {SYS_clone3, SYS_pidfd_open, SYS_pidfd_send_signal, SYS_pidfd_getfd},
       kHasOlderAlternative);
+  table->Handle({SYS_personality}, UsePersonality,
+                Partial("Changing it is unsupported."));
   table->Refuse({SYS_rseq}, "It would expose the host's scheduling.");
-  table->MarkUnsupported({SYS_ptrace, SYS_process_vm_readv,
-                          SYS_process_vm_writev, SYS_personality},
-                         "It would interfere with the supervisor.");
+  table->MarkUnsupported(
+      {SYS_ptrace, SYS_process_vm_readv, SYS_process_vm_writev},
+      "It would interfere with the supervisor.");
 }
 
 }  // namespace wringer::sim::guest

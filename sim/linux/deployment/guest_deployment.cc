@@ -186,8 +186,10 @@ bool GuestDeployment::OnFunction(const guest::FunctionEntry& entry) {
 }
 
 void GuestDeployment::OnLine(const guest::OutputLine& line) {
-  if (TakeMessage(line)) return;
   const NodeId node = line.command.node;
+  OnSanitizerReport(node,
+                    sanitizers_[node].Add(world().scenario_now(), line.text));
+  if (TakeMessage(line)) return;
   Log(node, line.text);
   output_[node].Add(line.at, line.text, !run_options_.keep_in.empty());
   if (std::optional<Assertion> assertion = FindAssertion(line.text)) {
@@ -198,6 +200,19 @@ void GuestDeployment::OnLine(const guest::OutputLine& line) {
     Assert(*assertion, node);
   }
   OnLogLine(line);
+}
+
+void GuestDeployment::OnSanitizerReport(
+    NodeId node, const std::optional<SanitizerReport>& report) {
+  if (!report) return;
+  std::string why = reports::PrintableText(report->what);
+  for (const std::string& frame : report->stack)
+    absl::StrAppend(&why, "\n  at ", reports::PrintableText(frame));
+  AddHalt({.node = node,
+           .at = report->at,
+           .why = std::move(why),
+           .faulted = true,
+           .is_sanitizer_report = true});
 }
 
 void GuestDeployment::OnDiskError(const guest::DiskError& error) {
@@ -341,6 +356,8 @@ void GuestDeployment::AddRemarks() {
 }
 
 absl::Status GuestDeployment::Report() {
+  for (auto& [node, reader] : sanitizers_)
+    OnSanitizerReport(node, reader.Flush());
   Abort(BlackBox::Report());
   LogLastLines(guests_->EndRun());
   RunResult& result = testbed().result;

@@ -17,6 +17,7 @@
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/linux/deployment/guest_debugger.h"
 #include "sim/linux/deployment/node_output.h"
+#include "sim/linux/deployment/sanitizer_reports.h"
 #include "sim/linux/guests.h"
 
 namespace wringer::sim {
@@ -92,6 +93,8 @@ class GuestDeployment : public BlackBox {
   void OnLine(const guest::OutputLine& line);
   bool OnFunction(const guest::FunctionEntry& entry);
   void OnCrash(const guest::ProcessCrash& crash);
+  void OnSanitizerReport(NodeId node,
+                         const std::optional<SanitizerReport>& report);
   void OnDiskError(const guest::DiskError& error);
   void LogLastLines(const std::vector<guest::OutputLine>& lines);
   void AddRemarks();
@@ -100,6 +103,7 @@ class GuestDeployment : public BlackBox {
 
   const GuestRunOptions& run_options_;
   std::map<NodeId, NodeOutput> output_;
+  std::map<NodeId, SanitizerReader> sanitizers_;
   std::unique_ptr<guest::Guests> guests_;
   std::optional<GuestDebugger> debugger_;
   // The patterns of function triggers that match no function of a program yet.

@@ -33,8 +33,8 @@ constexpr Nanos CostOfReadings(std::int64_t count) {
   return count * 40 + count / 7 * 2000;
 }
 
-// Addresses in guests.
-inline constexpr std::uint64_t kVdsoAddress = 0x7e00'0000'0000;
+// Addresses in guests. ThreadSanitizer rejects those below 0x7e80'0000'0000.
+inline constexpr std::uint64_t kVdsoAddress = 0x7f00'0000'0000;
 inline constexpr std::size_t kVdsoBytes = 4096;
 inline constexpr std::size_t kSharedBytes = kVdsoBytes + 4096;
 inline constexpr std::uint64_t kScratchAddress =

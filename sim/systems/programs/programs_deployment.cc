@@ -215,6 +215,10 @@ absl::Status ProgramsDeployment::Create(SetupCache* setups,
       "PYTHONUNBUFFERED=1",
       // glibc's search paths and math functions depend on these CPU features.
       "GLIBC_TUNABLES=glibc.cpu.hwcaps=-AVX2,-AVX512F",
+      // OpenSSL and BoringSSL would mix in rdrand and rdseed.
+      "OPENSSL_ia32cap=~0x4000000000000000:~0x40000",
+      // The leak check needs ptrace, and a thread has only one tracer.
+      "LSAN_OPTIONS=detect_leaks=0",
       absl::StrCat("ANTITHESIS_SDK_LOCAL_OUTPUT=", guest::kRecordFile),
       absl::StrCat("ANTITHESIS_OUTPUT_DIR=", guest::kRecordDirectory)};
   WR_RETURN_IF_ERROR(CreateMachines());

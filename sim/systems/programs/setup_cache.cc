@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "sim/harness/assertions.h"
+#include "sim/linux/deployment/sanitizer_reports.h"
 #include "sim/systems/programs/drivers/antithesis.h"
 #include "sim/world/machine/machine.h"
 
@@ -54,7 +55,8 @@ std::optional<FinishedSetup> RunSetup(const SetupInputs& inputs) {
   options.on_exit = [&](const auto& exit) { exit_code = exit.code; };
   options.on_crash = [&](const auto&) { has_findings = true; };
   options.on_line = [&](const auto& line) {
-    has_findings |= FindAssertion(line.text).has_value();
+    has_findings |=
+        FindAssertion(line.text) || BeginsSanitizerReport(line.text);
   };
   options.on_record = [&](const auto& record) {
     has_findings |= MentionsSdkAssertion(record.text);

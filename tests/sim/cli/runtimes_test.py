@@ -2,6 +2,8 @@
 
     runtimes_test.py PATH_OF_WRINGER SOURCE_DIR
 """
+import shutil
+import subprocess
 import sys
 import unittest
 
@@ -26,6 +28,72 @@ for earlier_readings in range(15):
     assert 0 < time.monotonic_ns() - last < 2000, "the supervisor disagrees with the vDSO"
 """
         self.run_text(0, guests("app", run=IDLE) + file("loop.py", loop) + command("python3 -S /files/loop.py", node="app"))
+
+
+class Sanitizers(WithScenarios):
+    # With an argument, it has a data race and a use after free at its first start.
+    PROGRAM = """#include <pthread.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+int shared;
+void* worker(void* unused) { ++shared; return unused; }
+int main(int argc, char** argv) {
+  usleep(100000);
+  if (argc > 1 && mkdir("/data/once", 0700) == 0) {
+    pthread_t thread;
+    pthread_create(&thread, 0, worker, 0);
+    worker(0);
+    pthread_join(thread, 0);
+    volatile char* bytes = malloc(8);
+    free((void*)bytes);
+    bytes[0] = 1;
+  }
+  if (!getenv("EXIT")) sleep(999);
+}
+"""
+
+    def check(self, sanitizer, *words):
+        program = self.path("program")
+        if not shutil.which("cc") or subprocess.run(["cc", "-g", "-pthread", "-fsanitize=" + sanitizer, self.write("program.c", self.PROGRAM), "-o", program],
+                                                    capture_output=True, check=False).returncode != 0:
+            self.skipTest(f"cc -fsanitize={sanitizer} does not work; install gcc")
+
+        def run(code, argument):
+            return self.run_text(code, guests("app", folders=["{here}"], run="exec {here}/program " + argument, restart="always") +
+                                 command("EXIT=1 {here}/program", node="app"))
+        run(0, "")
+        said = run(1, "bug")
+        for text in words:
+            self.assertIn(text, said)
+
+    def test_address_sanitizer(self):
+        self.check("address", "AddressSanitizer reported heap-use-after-free at main")
+
+    def test_thread_sanitizer(self):
+        self.check("thread", "ThreadSanitizer reported data race at worker")
+
+    def prints(self, code, text, more=""):
+        return self.run_text(code, guests("app", run="cat /files/text; " + IDLE) + file("text", text) + CHECK + more)
+
+    def test_the_race_detector_of_go(self):
+        said = self.prints(1, """==================
+WARNING: DATA RACE
+Write at 0x00c000012128 by goroutine 7:
+  main.(*Log).Append()
+      /src/log.go:11 +0x44
+
+Previous read at 0x00c000012128 by main goroutine:
+""")
+        self.assertIn("race detector reported a data race at main.(*Log).Append", said)
+
+    def test_a_report_that_a_fault_cuts_short_counts(self):
+        self.prints(1, "==2==ERROR: AddressSanitizer: heap-use-after-free on address 0x6020\n",
+                    faults({"at": "100ms", "do": "power-loss", "node": "app", "for": "100ms"}))
+
+    def test_other_lines_about_sanitizers_do_not(self):
+        self.prints(0, "built with AddressSanitizer: yes\n==2==WARNING: AddressSanitizer failed to allocate 0x9 bytes\n"
+                       "WARNING: ThreadSanitizer: memory layout is incompatible\n")
 
 
 if __name__ == "__main__":
