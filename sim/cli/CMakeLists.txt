@@ -44,6 +44,7 @@ wringer_library(
     maelstrom_flags.h
     services.h
     start/embedded_files.h
+    start/start_date.h
   DEPS
     $<BUILD_INTERFACE:CLI11::CLI11>
     sim_report
@@ -85,7 +86,8 @@ wringer_library(
     sim_crashcheck
     sim_guest
     sim_kv_doctor
-    sim_score)
+    sim_score
+  PRIVATE_DEPS absl::time)
 wringer_embed(
   sim_cli_tools EmbeddedScenarios scenarios/first.toml scenarios/deploy/*.toml
   scenarios/gallery/*.toml scenarios/mutants/*.toml scenarios/questions/*.toml

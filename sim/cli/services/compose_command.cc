@@ -10,6 +10,7 @@
 #include "engine/posix/subprocess.h"
 #include "sim/campaign/sweep/files.h"
 #include "sim/cli/services.h"
+#include "sim/cli/start/start_date.h"
 #include "sim/cli/terminal.h"
 #include "sim/scenario/file/read_file.h"
 #include "sim/systems/programs/compose/compose.h"
@@ -105,7 +106,8 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
                        {.json = files->json,
                         .original = files->original,
                         .directory = std::filesystem::current_path(error),
-                        .all_services = files->all_services})
+                        .all_services = files->all_services,
+                        .start_date = NewStartDate()})
                  : files.status();
   if (!scenario.ok()) {
     return Complain(absl::StrCat("cannot use \"", options.from,

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/base/check.h"
@@ -13,6 +14,7 @@
 #include "sim/campaign/sweep/files.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/start/embedded_files.h"
+#include "sim/cli/start/start_date.h"
 #include "sim/cli/terminal.h"
 
 namespace wringer::cli {
@@ -45,7 +47,10 @@ int WriteFirst(Slice source, const std::string& path) {
   const auto file = absl::c_find_if(
       all, [source](const EmbeddedFile& one) { return one.path == source; });
   WR_CHECK(file != all.end());
-  const absl::Status written = sim::WriteFile(path, file->text);
+  const absl::Status written = sim::WriteFile(
+      path, absl::StrReplaceAll(file->text,
+                                {{"start_date = \"2024-01-01\"",
+                                  "start_date = \"" + NewStartDate() + "\""}}));
   if (!written.ok()) {
     return Complain(written.message(),
                     "the directory of the -o file must exist and be writable");

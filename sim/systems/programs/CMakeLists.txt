@@ -31,7 +31,7 @@ wringer_library(
     spec/programs_spec.cc
     start_advice.cc
   DEPS sim_drivers sim_image sim_guest_deployment sim_guest_client sim_scenario_format
-  PRIVATE_DEPS absl::strings)
+  PRIVATE_DEPS absl::strings absl::time)
 target_link_options(sim_programs INTERFACE
                     LINKER:--undefined=wringer_programs_system)
 

@@ -101,6 +101,9 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   bool clients_are_guests() const {
     return spec_.client && spec_.client->protocol == "command";
   }
+  Nanos wall_offset() const {
+    return *ParseStartDate(spec_.start_date) - kWallEpoch;
+  }
   guest::GuestOptions OptionsForGuests() const;
   void UseCachedSetup(const guest::GuestOptions& options, SetupCache* setups,
                       guest::GuestNode* node);
@@ -145,6 +148,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   std::optional<ProgramRestarts> restarts_;
   OperationLog operations_{&calls()};
   bool history_closed_ = false;  // the final checks are over
+  std::string date_advice_;      // see AdviceAboutDate
   std::set<NodeId> finished_jobs_;
   std::vector<guest::Audit> setup_audits_;  // of cached setups
   std::set<NodeId> running_clients_;
@@ -191,6 +195,7 @@ void ProgramsDeployment::UseCachedSetup(const guest::GuestOptions& options,
                    .files = options.files,
                    .view = options.view,
                    .container = node->container,
+                   .wall_offset = wall_offset(),
                    .audit = testbed().options.own.As<GuestRunOptions>().audit});
   if (setup == nullptr) return;
   node->disk->Restore(setup->disk);
@@ -222,6 +227,10 @@ absl::Status ProgramsDeployment::Create(SetupCache* setups,
       absl::StrCat("ANTITHESIS_SDK_LOCAL_OUTPUT=", guest::kRecordFile),
       absl::StrCat("ANTITHESIS_OUTPUT_DIR=", guest::kRecordDirectory)};
   WR_RETURN_IF_ERROR(CreateMachines());
+  for (const auto* parties : {&Replicas(), &Clients()}) {
+    for (const NodeId node : *parties)
+      machine(node).runtime().StepWall(wall_offset());
+  }
   guest::GuestOptions options = OptionsForGuests();
   options.on_record = [this](const auto& record) { OnRecord(record); };
   std::vector<guest::GuestNode> nodes;
@@ -388,6 +397,7 @@ absl::Status ProgramsDeployment::Boot() {
                            guests().ExplainFailedStart(exit->node, advice));
   }
   if (!problem.empty() && !loop().over()) {
+    if (!date_advice_.empty()) problem += guest::kAdvicePrefix + date_advice_;
     return absl::FailedPreconditionError(problem);
   }
   for (const NodeId node : Replicas()) {
@@ -565,6 +575,8 @@ void ProgramsDeployment::OnOperation(const guest::OutputLine& line,
 
 void ProgramsDeployment::OnLogLine(const guest::OutputLine& line) {
   const NodeId node = line.command.node;
+  if (date_advice_.empty())
+    date_advice_ = AdviceAboutDate(line.text, spec_.start_date);
   if (IsClient(node)) return;
   commands_->OnLine(line);
   if (const auto json = FindLoggedOperation(line.text))
@@ -698,6 +710,8 @@ absl::Status ProgramsDeployment::Report() {
     }
   }
   for (const NodeId node : Replicas()) ReadOtherRecords(node);
+  if (!date_advice_.empty())
+    guest_result().remarks.emplace_back("date", date_advice_);
   NoteSparedNodes();
   std::vector<std::string>& caveats = testbed().result.caveats;
   if (const std::optional<Nanos> end = commands_->EndOfLoad();

@@ -36,7 +36,7 @@ std::optional<FinishedSetup> RunSetup(const SetupInputs& inputs) {
   for (const NodeId id : links.servers) {
     Machine& machine = *machines.emplace_back(std::make_unique<Machine>(
         MachineParts{&world, &network}, id, DiskOptions{}));
-    machine.runtime().SetWallOffset(kClockOffset);
+    machine.runtime().SetWallOffset(inputs.wall_offset + kClockOffset);
     nodes.push_back({.runtime = &machine.runtime(),
                      .disk = &machine.disk(),
                      .host_name = inputs.host_names[id.value() - 1].front(),

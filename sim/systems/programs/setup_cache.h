@@ -26,7 +26,8 @@ struct SetupInputs {
   StringMap<std::string> files{};
   guest::HostView view{};
   std::optional<guest::Container> container{};
-  bool audit = false;  // it changes only FinishedSetup::audit
+  Nanos wall_offset = 0;  // from kWallEpoch to the scenario's start date
+  bool audit = false;     // it changes only FinishedSetup::audit
   bool operator==(const SetupInputs&) const = default;
 };
 

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sim/linux/net/network_stack.h"
@@ -32,6 +33,13 @@ std::string AdviceAboutPort(guest::Guests& guests, NodeId node,
   return absl::StrCat(NodeName(node), " listens on ",
                       absl::StrJoin(on_other_ports, ", "), ", but not on port ",
                       port, ". Correct `", key, "` or the program's settings");
+}
+
+std::string AdviceAboutDate(Slice line, Slice start_date) {
+  if (!absl::StrContains(line, "not yet valid")) return "";
+  return absl::StrCat("the clocks start on ", start_date,
+                      ". Set `start_date` to a day on which your certificates "
+                      "are valid");
 }
 
 }  // namespace wringer::sim

@@ -23,6 +23,10 @@ inline constexpr char kForegroundAdvice[] =
 std::string AdviceAboutPort(guest::Guests& guests, NodeId node,
                             std::uint32_t port, Slice key);
 
+// Returns advice if a program's `line` rejects a certificate that is newer than
+// the simulated date, and otherwise "".
+std::string AdviceAboutDate(Slice line, Slice start_date);
+
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_SYSTEMS_PROGRAMS_START_ADVICE_H_

@@ -2,9 +2,13 @@
 
     runtimes_test.py PATH_OF_WRINGER SOURCE_DIR
 """
+import json
+import os
+import pathlib
 import shutil
 import subprocess
 import sys
+import tomllib
 import unittest
 
 import house
@@ -94,6 +98,32 @@ Previous read at 0x00c000012128 by main goroutine:
     def test_other_lines_about_sanitizers_do_not(self):
         self.prints(0, "built with AddressSanitizer: yes\n==2==WARNING: AddressSanitizer failed to allocate 0x9 bytes\n"
                        "WARNING: ThreadSanitizer: memory layout is incompatible\n")
+
+
+class StartDate(WithScenarios):
+    def test_a_certificate_made_today_is_valid_on_the_date_that_init_writes(self):
+        os.mkdir(self.path("certs"))
+        subprocess.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=app -keyout key.pem -out cert.pem".split(),
+                       cwd=self.path("certs"), capture_output=True, check=True)
+        verify = "openssl verify -CAfile {here}/certs/cert.pem {here}/certs/cert.pem"
+        text = guests("app", folders=["{here}/certs"], run=IDLE)
+        self.assertIn("Set `start_date`", self.run_text(1, text + command(verify, node="app")))
+        self.assertIn("Set `start_date`", self.run_text(2, text + command(verify, node="app", at="start")))
+        self.write("config.json", json.dumps({"services": {"app": {"image": "app"}}}))
+        for source in ["programs"], ["--from", "config.json"]:
+            self.call(0, "init", *source, "-o", "new.toml")
+            date = tomllib.loads(pathlib.Path(self.path("new.toml")).read_text(encoding="utf-8"))["start_date"]
+            os.remove(self.path("new.toml"))
+            self.run_text(0, f'start_date = "{date}"\n' + text + command(verify, node="app"))
+
+    def test_a_cached_setup_has_the_date_too(self):
+        setup = "for i in $(seq 3000); do echo >> file; done; date +%Y-%m > made"
+        self.run_text(0, 'start_date = "2031-05-17"\n' + guests("app", setup=setup, run=IDLE) +
+                      command("test $(cat made) = 2031-05 -a $(date +%F) = 2031-05-17", node="app"))
+
+    def test_bad_dates(self):
+        for date in "2031-02-30", "today", "2400-01-01":
+            self.assertIn("invalid date", self.run_text(2, f'start_date = "{date}"\n' + guests("app", run=IDLE)))
 
 
 if __name__ == "__main__":

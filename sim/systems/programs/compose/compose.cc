@@ -163,8 +163,12 @@ class ComposeConverter {
       absl::StrAppend(&toml, "#   ", line, "\n");
     absl::StrAppend(&toml, "format = 1\nsystem = \"programs\"\nname   = ",
                     settings::Quoted(ProjectName()),
-                    "\nrun    = { length = \"10s\", settle = \"10s\" }\n",
-                    groups_, kDriverTemplate);
+                    "\nrun    = { length = \"10s\", settle = \"10s\" }\n");
+    if (!source_.start_date.empty()) {
+      absl::StrAppend(
+          &toml, "start_date = ", settings::Quoted(source_.start_date), "\n");
+    }
+    absl::StrAppend(&toml, groups_, kDriverTemplate);
     return std::move(result_);
   }
 

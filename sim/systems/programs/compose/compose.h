@@ -20,6 +20,7 @@ struct ComposeSource {
   std::string directory{};  // in which the scenario will run
   // Including those of inactive profiles, which the JSON lacks.
   std::vector<std::string> all_services{};
+  std::string start_date{};  // "2031-05-17"; empty: the default
 };
 
 struct ComposeScenario {

@@ -77,6 +77,12 @@ void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   }
 }
 
+void CheckStartDate(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  if (ParseStartDate(Programs(scenario).start_date)) return;
+  diagnostics->Error("start_date", "invalid date",
+                     "write \"YYYY-MM-DD\", with a year from 1971 to 2090");
+}
+
 void CheckStopSignals(const Scenario& scenario,
                       DiagnosticsByPath* diagnostics) {
   const std::vector<GuestSpec>& guests = Programs(scenario).guests;
@@ -455,6 +461,7 @@ std::vector<CrossCheck> ProgramsChecks() {
           {CheckStopSignals, {"guests"}},
           {CheckImages, {"guests", "bundle"}},
           {CheckSparedKinds, {"guests"}},
+          {CheckStartDate, {"start_date"}},
           {CheckOptions, {"options"}},
           {CheckFiles, {"files"}},
           {CheckCommands, {"commands", "guests", "options", "run"}},

@@ -328,6 +328,11 @@ const Table& ProgramsTable() {
             "sync all disks before the load starts; if false, a power loss can "
             "also affect files written during the first start"));
     fields.insert(
+        place("run"),
+        Value<TextCodec, kOwn, kAs<S>, &S::start_date>(
+            "start_date", "the clocks start at midnight UTC on this day",
+            "\"2031-05-17\""));
+    fields.insert(
         place("workload"),
         {Rows<kOwn, kAs<S>, &S::guests>("guests", GuestTable, "the programs"),
          Rows<kOwn, kAs<S>, &S::options>("options", OptionTable,

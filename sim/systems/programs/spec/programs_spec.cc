@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "absl/time/civil_time.h"
 #include "sim/linux/net/packet.h"
 #include "sim/scenario/names.h"
 #include "sim/world/machine/world_setup.h"
@@ -138,6 +139,15 @@ std::optional<int> ParseSignal(Slice text) {
   if (!name.empty() && !absl::SimpleAtoi(name, &offset)) return std::nullopt;
   if (offset <= -base || offset > kLast - base) return std::nullopt;
   return base + offset;
+}
+
+std::optional<Nanos> ParseStartDate(Slice text) {
+  absl::CivilDay day;
+  if (!absl::ParseCivilTime(text, &day) || day.year() < 1971 ||
+      day.year() > 2090) {
+    return std::nullopt;
+  }
+  return (day - absl::CivilDay(1970, 1, 1)) * 86'400 * kSecond;
 }
 
 bool CanPinClients(const Scenario& scenario) {

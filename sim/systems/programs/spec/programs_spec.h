@@ -109,6 +109,7 @@ struct BundleSpec {
 
 struct ProgramsSpec {
   std::string variant;
+  std::string start_date = "2024-01-01";  // see ParseStartDate
   bool sync_before_load = true;
   std::vector<OptionSpec> options;
   std::vector<FileSpec> files;
@@ -144,6 +145,10 @@ bool HasReadyCondition(const GuestSpec& group);
 // Reads "SIGINT", "int", "2" or "SIGRTMIN+3". The result is the number on
 // x86-64 Linux.
 std::optional<int> ParseSignal(Slice text);
+
+// Reads "2031-05-17", in the years 1971 to 2090. Returns the time of its
+// midnight in UTC since 1970.
+std::optional<Nanos> ParseStartDate(Slice text);
 
 // True if some group has `leader_says`.
 bool KnowsLeader(const Scenario& scenario);
