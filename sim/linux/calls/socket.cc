@@ -31,6 +31,7 @@ constexpr Support kDefaultTimers = Ignored("The Linux default applies.");
 constexpr Support kPlainHandshake =
     Ignored("Every connection uses the plain handshake.");
 constexpr Support kMulticastSetting = Ignored("Multicast datagrams are lost.");
+constexpr Support kNoIpv6Packets = Ignored("All packets use IPv4.");
 constexpr Support kNoTimestamps = Refused("Packets have no timestamps.");
 constexpr Support kOptimization = Refused("An optional optimization.");
 constexpr Support kPrivilegedOption{
@@ -106,6 +107,21 @@ constexpr SocketOption kSocketOptions[] = {
     {IPPROTO_IP, IP_ADD_SOURCE_MEMBERSHIP, "IP_ADD_SOURCE_MEMBERSHIP",
      kNoMulticast},
     {IPPROTO_IP, MCAST_JOIN_GROUP, "MCAST_JOIN_GROUP", kNoMulticast},
+    {IPPROTO_IPV6, IPV6_V6ONLY, "IPV6_V6ONLY", {}},
+    {IPPROTO_IPV6, IPV6_RECVPKTINFO, "IPV6_RECVPKTINFO", {}},
+    {IPPROTO_IPV6, IPV6_PKTINFO, "IPV6_PKTINFO", kNoIpv6Packets},
+    {IPPROTO_IPV6, IPV6_TCLASS, "IPV6_TCLASS", kNoIpv6Packets},
+    {IPPROTO_IPV6, IPV6_RECVTCLASS, "IPV6_RECVTCLASS", kNoIpv6Packets},
+    {IPPROTO_IPV6, IPV6_RECVERR, "IPV6_RECVERR", kNoIpv6Packets},
+    {IPPROTO_IPV6, IPV6_MTU_DISCOVER, "IPV6_MTU_DISCOVER", kNoIpv6Packets,
+     IPV6_PMTUDISC_WANT},
+    {IPPROTO_IPV6, IPV6_DONTFRAG, "IPV6_DONTFRAG", kNoIpv6Packets},
+    {IPPROTO_IPV6, IPV6_UNICAST_HOPS, "IPV6_UNICAST_HOPS", kNoIpv6Packets, 64},
+    {IPPROTO_IPV6, IPV6_MULTICAST_HOPS, "IPV6_MULTICAST_HOPS", kNoIpv6Packets,
+     1},
+    {IPPROTO_IPV6, IPV6_MULTICAST_IF, "IPV6_MULTICAST_IF", kNoIpv6Packets},
+    {IPPROTO_IPV6, IPV6_MULTICAST_LOOP, "IPV6_MULTICAST_LOOP", kNoIpv6Packets,
+     1},
     {IPPROTO_TCP, TCP_KEEPIDLE, "TCP_KEEPIDLE", {}, 7200},
     {IPPROTO_TCP, TCP_KEEPINTVL, "TCP_KEEPINTVL", {}, 75},
     {IPPROTO_TCP, TCP_KEEPCNT, "TCP_KEEPCNT", {}, 9},
@@ -304,6 +320,7 @@ Outcome Socket::Shutdown(int) { return PeerName().empty() ? -ENOTCONN : 0; }
 bool Socket::HasOptionsOf(int level) const {
   if (level == SOL_SOCKET) return true;
   if (family_ == AF_NETLINK) return level == SOL_NETLINK;
+  if (level == IPPROTO_IPV6) return family_ == AF_INET6;
   return level == IPPROTO_IP || level == protocol_;
 }
 
@@ -341,6 +358,7 @@ Outcome Socket::SetOption(Thread& thread) {
           CheckOptionValue(kernel_.network(), level, name, value)) {
     return -error;
   }
+  if (level == IPPROTO_IPV6 && name == IPV6_V6ONLY && IsBound()) return -EINVAL;
   if (level == SOL_SOCKET) {
     // OpenFile::Wait reads the timeouts from the real socket.
     if (name == SO_RCVTIMEO || name == SO_SNDTIMEO) return Outcome::Pass();

@@ -37,12 +37,14 @@ class Socket : public VirtualFile {
   virtual std::size_t BytesToRead(const OpenFile& file) const = 0;
   virtual std::size_t BytesUnacknowledged() const { return 0; }
 
+  int family() const { return family_; }
   int type() const { return type_; }  // SOCK_STREAM, SOCK_DGRAM or SOCK_RAW
 
  protected:
   Socket(Kernel* kernel, int family, int type, int protocol)
       : kernel_(*kernel), family_(family), type_(type), protocol_(protocol) {}
 
+  virtual bool IsBound() const { return false; }
   virtual void OnOptionSet() {}
   // The value of an option that reports the socket's state, such as SO_ERROR.
   virtual std::optional<std::string> StateOption(int level, int name,
@@ -65,8 +67,9 @@ class Socket : public VirtualFile {
   const int protocol_;
 };
 
-std::unique_ptr<Socket> MakeTcpSocket(Kernel* kernel);
-std::unique_ptr<Socket> MakeUdpSocket(Kernel* kernel);
+// `family` is AF_INET or AF_INET6.
+std::unique_ptr<Socket> MakeTcpSocket(Kernel* kernel, int family);
+std::unique_ptr<Socket> MakeUdpSocket(Kernel* kernel, int family);
 // `protocol` is NETLINK_ROUTE or NETLINK_SOCK_DIAG.
 std::unique_ptr<Socket> MakeNetlinkSocket(Kernel* kernel, int type,
                                           int protocol);

@@ -1,4 +1,4 @@
-// Syscalls on sockets, except sending and receiving. IPv4 and netlink
+// Syscalls on sockets, except sending and receiving. TCP, UDP and netlink
 // sockets are simulated. Unix sockets are real, and stay within their node.
 #include <fcntl.h>
 #include <linux/netlink.h>
@@ -28,22 +28,21 @@ Outcome OpenSocket(Thread& thread) {
                          error);
   };
   std::unique_ptr<Socket> socket;
-  if (family == AF_INET6) {
-    return thread.Refuse(kIpv6Refusal, EAFNOSUPPORT);
-  } else if (family == AF_PACKET || (family == AF_INET && type == SOCK_RAW)) {
+  const bool is_internet = family == AF_INET || family == AF_INET6;
+  if (family == AF_PACKET || (is_internet && type == SOCK_RAW)) {
     return thread.Refuse("raw socket, which needs privileges", EPERM);
   } else if (family == AF_NETLINK) {
     if (protocol != NETLINK_ROUTE && protocol != NETLINK_SOCK_DIAG) {
       return refuse(EPROTONOSUPPORT);
     }
     socket = MakeNetlinkSocket(&kernel, type, protocol);
-  } else if (family != AF_INET) {
+  } else if (!is_internet) {
     return refuse(EAFNOSUPPORT);
   } else if (type == SOCK_STREAM &&
              (protocol == 0 || protocol == IPPROTO_TCP)) {
-    socket = MakeTcpSocket(&kernel);
+    socket = MakeTcpSocket(&kernel, family);
   } else if (type == SOCK_DGRAM && (protocol == 0 || protocol == IPPROTO_UDP)) {
-    socket = MakeUdpSocket(&kernel);
+    socket = MakeUdpSocket(&kernel, family);
   } else {
     return refuse(EPROTONOSUPPORT);
   }
@@ -140,7 +139,7 @@ Outcome UseSocket(Thread& thread) {
     case SYS_bind:
       return socket->Bind(thread);
     case SYS_listen:
-      thread.kernel.log().NoteIpv4Server(thread.process.program);
+      thread.kernel.log().NoteListening();
       return socket->Listen(file);
     case SYS_connect:
       return socket->Connect(thread, file);
@@ -170,10 +169,12 @@ bool NamesSocketOfHost(const Thread& thread, std::uint64_t address) {
 }
 
 void AddSocketCalls(CallTable* table) {
-  table->Handle({SYS_socket}, OpenSocket,
-                Partial("Unix sockets, TCP and UDP over IPv4, `NETLINK_ROUTE` "
-                        "and `NETLINK_SOCK_DIAG` (without Unix sockets). Other "
-                        "kinds, such as IPv6, are refused."));
+  table->Handle(
+      {SYS_socket}, OpenSocket,
+      Partial("Unix sockets, TCP and UDP over IPv4, `NETLINK_ROUTE` "
+              "and `NETLINK_SOCK_DIAG` (without Unix sockets). "
+              "An IPv6 socket can use `[::]` and mapped IPv4 addresses, and is "
+              "listed as an IPv4 socket. Other kinds are refused."));
   table->Handle({SYS_bind}, UseSocket,
                 Partial("Ports below 1024 need no privileges, as in a Docker "
                         "container (`ip_unprivileged_port_start` is 0)."));

@@ -19,7 +19,8 @@ constexpr std::uint64_t kMaxReceivedBytes = 256 << 10;  // in one step
 
 class TcpSocket final : public InternetSocket {
  public:
-  explicit TcpSocket(Kernel* kernel) : InternetSocket(kernel, SOCK_STREAM) {}
+  TcpSocket(Kernel* kernel, int family)
+      : InternetSocket(kernel, family, SOCK_STREAM) {}
   ~TcpSocket() override {
     StopListening();
     if (connection_ != nullptr) connection_->Close();
@@ -187,7 +188,7 @@ bool TcpSocket::ConflictsWithSocket(Endpoint wanted) const {
   for (const TcpSocket* other : kernel_.files().All<TcpSocket>()) {
     // The network stack knows the connections.
     if (other == this || other->connection_ != nullptr ||
-        !Overlap(other->bound_, wanted) || BothHave(SO_REUSEPORT, *other)) {
+        !Competes(wanted, *other) || BothHave(SO_REUSEPORT, *other)) {
       continue;
     }
     if (other->listening_ || !BothHave(SO_REUSEADDR, *other)) return true;
@@ -197,13 +198,14 @@ bool TcpSocket::ConflictsWithSocket(Endpoint wanted) const {
 
 bool TcpSocket::IsTaken(Endpoint wanted) const {
   return ConflictsWithSocket(wanted) ||
-         kernel_.network().IsHeldByConnection(wanted, ReusesAddress());
+         (!IsIpv6Only() &&
+          kernel_.network().IsHeldByConnection(wanted, ReusesAddress()));
 }
 
 // The failed attempt has hung up the guest's Unix socket for good. So its
 // descriptor gets a new socket with the same settings.
 Outcome TcpSocket::ConnectAgain(Thread& thread, const OpenFile& file) {
-  auto fresh = std::make_unique<TcpSocket>(&kernel_);
+  auto fresh = std::make_unique<TcpSocket>(&kernel_, family());
   fresh->options_ = options_;
   fresh->local_ = fresh->bound_ = bound_;
   const std::int64_t opened = kernel_.files().Open(
@@ -229,13 +231,14 @@ Outcome TcpSocket::ConnectAgain(Thread& thread, const OpenFile& file) {
 }
 
 Outcome TcpSocket::Connect(Thread& thread, OpenFile& file) {
-  const std::optional<Endpoint> to = ReadEndpoint(thread, thread.arg(1));
-  if (!to) return -EAFNOSUPPORT;
+  Endpoint to;
+  if (const auto error = ReadDestination(thread, thread.arg(1), &to))
+    return error;
   if (listening_) return -EISCONN;
   if (connect_failed_) return ConnectAgain(thread, file);
   if (connection_ == nullptr) {
     MakeUnwritable(file);
-    Adopt(kernel_.network().Connect(*to, local_));
+    Adopt(kernel_.network().Connect(to, local_));
     thread.call.begun = true;
   }
   if (Is(State::kConnecting)) {
@@ -256,14 +259,15 @@ Outcome TcpSocket::Listen(const OpenFile& file) {
   if (local_.port == 0 ? !BindTo(local_) : ConflictsWithSocket(local_)) {
     return -EADDRINUSE;
   }
-  listening_ = kernel_.network().Listen(
-      local_,
-      [this](std::shared_ptr<TcpConnection> connection) {
-        backlog_.push_back(std::move(connection));
-        MakeReadable();
-        kernel_.ScheduleTurn();
-      },
-      serial());
+  listening_ =
+      IsIpv6Only() || kernel_.network().Listen(
+                          local_,
+                          [this](std::shared_ptr<TcpConnection> connection) {
+                            backlog_.push_back(std::move(connection));
+                            MakeReadable();
+                            kernel_.ScheduleTurn();
+                          },
+                          serial());
   MakeUnwritable(file);
   return 0;
 }
@@ -277,14 +281,14 @@ void TcpSocket::StopListening() {
 Outcome TcpSocket::Accept(Thread& thread, OpenFile& file) {
   if (!listening_) return -EINVAL;
   if (backlog_.empty()) return file.Wait(thread, POLLIN);
-  auto owner = std::make_unique<TcpSocket>(&kernel_);
+  auto owner = std::make_unique<TcpSocket>(&kernel_, family());
   TcpSocket& accepted = *owner;
   const bool has_flags = thread.call.number == SYS_accept4;
   const std::int64_t number = kernel_.files().Open(
       thread, std::move(owner), has_flags ? thread.int_arg(3) : 0);
   if (number < 0) return number;
   WriteSized(thread, thread.arg(1), thread.arg(2),
-             SocketAddress(backlog_.front()->remote()));
+             NameOf(backlog_.front()->remote()));
   accepted.options_ = options_;
   accepted.connect_reported_ = true;
   accepted.Adopt(std::move(backlog_.front()));
@@ -367,8 +371,8 @@ void TcpSocket::OnClosed(bool unread) {
 
 }  // namespace
 
-std::unique_ptr<Socket> MakeTcpSocket(Kernel* kernel) {
-  return std::make_unique<TcpSocket>(kernel);
+std::unique_ptr<Socket> MakeTcpSocket(Kernel* kernel, int family) {
+  return std::make_unique<TcpSocket>(kernel, family);
 }
 
 }  // namespace wringer::sim::guest

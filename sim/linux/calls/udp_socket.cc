@@ -19,7 +19,8 @@ constexpr std::size_t kMaxWaitingDatagrams = 256;
 
 class UdpSocket final : public InternetSocket {
  public:
-  explicit UdpSocket(Kernel* kernel) : InternetSocket(kernel, SOCK_DGRAM) {}
+  UdpSocket(Kernel* kernel, int family)
+      : InternetSocket(kernel, family, SOCK_DGRAM) {}
   ~UdpSocket() override {
     if (bound_.port != 0) kernel_.network().StopReceiving(bound_, serial());
   }
@@ -36,8 +37,9 @@ class UdpSocket final : public InternetSocket {
       local_ = bound_;
       return 0;
     }
-    std::optional<Endpoint> to = ReadEndpoint(thread, thread.arg(1));
-    if (!to) return -EAFNOSUPPORT;
+    std::optional<Endpoint> to = Endpoint{};
+    if (const auto error = ReadDestination(thread, thread.arg(1), &*to))
+      return error;
     if (bound_.port == 0 && !BindTo(bound_)) return -EAGAIN;
     if (IsForbiddenBroadcast(to->address)) return -EACCES;
     if (to->address == kAnyAddress) to->address = kLoopbackAddress;
@@ -66,8 +68,11 @@ class UdpSocket final : public InternetSocket {
     if ((from.flags & MSG_MORE) != 0) {
       return thread.Refuse("MSG_MORE on a UDP socket", EOPNOTSUPP);
     }
-    const std::optional<Endpoint> to =
-        from.peer != 0 ? ReadEndpoint(thread, from.peer) : peer_;
+    std::optional<Endpoint> to = peer_;
+    if (from.peer != 0) {
+      if (const auto error = ReadDestination(thread, from.peer, &to.emplace()))
+        return error;
+    }
     if (!to) return -EDESTADDRREQ;
     if (from.size > kLargestDatagram) return -EMSGSIZE;
     if (IsForbiddenBroadcast(to->address)) return -EACCES;
@@ -100,7 +105,7 @@ class UdpSocket final : public InternetSocket {
     const std::uint64_t size = datagram.bytes.size();
     if (!into.Scatter(thread, 0, datagram.bytes)) return -EFAULT;
     const bool cut = size > into.size;
-    into.SetSender(thread, SocketAddress(datagram.from), cut ? MSG_TRUNC : 0,
+    into.SetSender(thread, NameOf(datagram.from), cut ? MSG_TRUNC : 0,
                    PacketInfo(datagram.from));
     if ((into.flags & MSG_PEEK) == 0) waiting_.pop_front();
     if (waiting_.empty()) MakeUnreadable(file);
@@ -136,17 +141,18 @@ class UdpSocket final : public InternetSocket {
   bool IsTaken(Endpoint wanted) const override {
     bool is_shared = false;
     for (const UdpSocket* other : kernel_.files().All<UdpSocket>()) {
-      if (!Overlap(other->bound_, wanted)) continue;
+      if (!Competes(wanted, *other)) continue;
       if (!BothHave(SO_REUSEPORT, *other) && !BothHave(SO_REUSEADDR, *other)) {
         return true;
       }
       is_shared = true;
     }
     // The simulator itself may receive on the node.
-    return !is_shared && kernel_.network().IsReceiving(wanted);
+    return !is_shared && !IsIpv6Only() && kernel_.network().IsReceiving(wanted);
   }
 
   void OnBound() override {
+    if (IsIpv6Only()) return;
     const auto receive = [this](Endpoint from, Slice bytes) {
       if (peer_ && *peer_ != from) return;
       if (waiting_.size() == kMaxWaitingDatagrams) return;
@@ -172,18 +178,31 @@ class UdpSocket final : public InternetSocket {
     return size > 0 ? std::size_t(size) : kLargestDatagram;
   }
 
-  // The control message of IP_PKTINFO; "" if the option is off.
+  // The control messages of IPV6_RECVPKTINFO and IP_PKTINFO, if these are set.
   std::string PacketInfo(Endpoint from) const {
-    if (Option(IPPROTO_IP, IP_PKTINFO) == 0) return "";
+    const bool as_ipv6 = Option(IPPROTO_IPV6, IPV6_RECVPKTINFO) != 0;
+    const bool as_ipv4 = Option(IPPROTO_IP, IP_PKTINFO) != 0;
+    if (!as_ipv6 && !as_ipv4) return "";
     const NetworkInterface interface =
         InterfaceTowards(kernel_.network(), from.address);
-    const in_addr to{htonl(bound_.address == kAnyAddress ? interface.address
-                                                         : bound_.address)};
-    std::string message =
-        BytesOf(cmsghdr{CMSG_LEN(sizeof(in_pktinfo)), IPPROTO_IP, IP_PKTINFO}) +
-        BytesOf(in_pktinfo{interface.index, to, to});
-    message.resize(CMSG_SPACE(sizeof(in_pktinfo)));
-    return message;
+    const Address to =
+        bound_.address == kAnyAddress ? interface.address : bound_.address;
+    std::string messages;
+    const auto add = [&messages](int level, int type, const std::string& data) {
+      messages += BytesOf(cmsghdr{CMSG_LEN(data.size()), level, type}) + data;
+      messages.resize(CMSG_ALIGN(messages.size()));
+    };
+    if (as_ipv6) {
+      add(IPPROTO_IPV6, IPV6_PKTINFO,
+          BytesOf(
+              in6_pktinfo{FromBytes<sockaddr_in6>(NameOf({to, 0})).sin6_addr,
+                          unsigned(interface.index)}));
+    }
+    if (as_ipv4) {
+      add(IPPROTO_IP, IP_PKTINFO,
+          BytesOf(in_pktinfo{interface.index, {htonl(to)}, {htonl(to)}}));
+    }
+    return messages;
   }
 
   std::optional<Endpoint> peer_;
@@ -195,8 +214,8 @@ class UdpSocket final : public InternetSocket {
 
 }  // namespace
 
-std::unique_ptr<Socket> MakeUdpSocket(Kernel* kernel) {
-  return std::make_unique<UdpSocket>(kernel);
+std::unique_ptr<Socket> MakeUdpSocket(Kernel* kernel, int family) {
+  return std::make_unique<UdpSocket>(kernel, family);
 }
 
 }  // namespace wringer::sim::guest

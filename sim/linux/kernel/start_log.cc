@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <set>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -85,6 +86,10 @@ bool MentionsPid(Slice line) {
 // Interpreters try to cache compiled code beside their libraries.
 bool IsCodeCache(Slice path) { return absl::StrContains(path, "__pycache__"); }
 
+bool IsHarmless(const Refusal& refusal) {
+  return std::ranges::count(kRoutineRefusals, Slice(refusal.what)) != 0;
+}
+
 bool ExistsOnHost(const std::string& path) {
   return ::access(path.c_str(), F_OK) == 0;
 }
@@ -139,13 +144,6 @@ void StartLog::AddFailedWrite(const std::string& program,
   const auto has_path = [&](Slice folder) { return IsAtOrUnder(path, folder); };
   if (has_image_ || std::ranges::any_of(kWritableFolders, has_path)) return;
   AddRefusal(program, absl::StrCat(kWritePrefix, path), ENOENT);
-}
-
-bool StartLog::IsHarmless(const Refusal& refusal) const {
-  if (refusal.what == kIpv6Refusal) {
-    return ipv4_servers_.contains(refusal.program);
-  }
-  return std::ranges::count(kRoutineRefusals, Slice(refusal.what)) != 0;
 }
 
 std::vector<Refusal> StartLog::refusals() const {
@@ -308,15 +306,15 @@ std::string StartLog::AdviceFromRefusals() const {
 
 // A refusal is a suspect only if there was no sign of life after it.
 std::string StartLog::AdviceForLastRefusal() const {
-  if (!ipv4_servers_.empty()) return "";
+  if (has_listened_) return "";
   for (const Refusal& refusal : refusals()) {
     if (IsHarmless(refusal) || IsCodeCache(refusal.what)) continue;
     const Entry& entry = refusals_.at({refusal.program, refusal.what});
     if (entry.sequence <= sequence_at_last_line_) break;
     if (refusal.what == kIpv6Refusal) {
-      return absl::StrCat("there is no IPv6. If ", refusal.program,
-                          " needs an address to listen on, give it 0.0.0.0 or "
-                          "{ip}");
+      return absl::StrCat("nodes have no IPv6 addresses. Give ",
+                          refusal.program,
+                          " an IPv4 address, such as 127.0.0.1 or {ip}");
     }
     return absl::StrCat(
         "nothing was printed after this refusal: ", refusal.what, ". If ",

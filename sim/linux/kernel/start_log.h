@@ -9,7 +9,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,7 +18,7 @@
 
 namespace wringer::sim::guest {
 
-inline constexpr char kIpv6Refusal[] = "IPv6 socket";
+inline constexpr char kIpv6Refusal[] = "IPv6 address";
 
 class StartLog {
  public:
@@ -39,10 +38,8 @@ class StartLog {
   // Records that `path` could not be created or changed because a directory is
   // missing, if guests cannot write there anyway.
   void AddFailedWrite(const std::string& program, const std::string& path);
-  // The program listens on IPv4, so it copes with the refusal of IPv6.
-  void NoteIpv4Server(const std::string& program) {
-    ipv4_servers_.insert(program);
-  }
+  // A program has come as far as to listen, so no refusal has stopped it.
+  void NoteListening() { has_listened_ = true; }
 
   // The most recent first.
   std::vector<Refusal> refusals() const;
@@ -57,7 +54,6 @@ class StartLog {
   };
 
   bool IsVisible(const std::string& path) const;
-  bool IsHarmless(const Refusal& refusal) const;
   std::string CrashHead() const;
   std::string RefusalList() const;
   // These return "" if they have no advice.
@@ -74,7 +70,7 @@ class StartLog {
   std::map<std::pair<std::string, std::string>, Entry> refusals_;
   std::uint64_t sequence_ = 0;
   std::uint64_t sequence_at_last_line_ = 0;
-  std::set<std::string> ipv4_servers_;
+  bool has_listened_ = false;
 };
 
 }  // namespace wringer::sim::guest

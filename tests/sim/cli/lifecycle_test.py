@@ -90,5 +90,14 @@ class ProcessOne(images_test.WithImages):
         self.assertIn("help: the image lacks server", start("server"))
 
 
+class Names(images_test.WithImages):
+    def test_a_listener_on_the_ipv6_wildcard_accepts_other_nodes(self):
+        server = """import _socket, os
+listener = _socket.socket(_socket.AF_INET6); listener.bind(("::", 80)); listener.listen()
+while True: connection, peer = listener._accept(); os.write(connection, peer[0].encode() + b"\\n")"""
+        self.run_text(0, guests("web", run="exec python3 -S /files/web.py", ready={"port": 80}) + guests("test") + file("web.py", server) +
+                      command("bash -c 'read -r peer < /dev/tcp/web/80; test $peer = ::ffff:{ip}'"))
+
+
 if __name__ == "__main__":
     unittest.main(argv=house.set_up(sys.argv))

@@ -81,8 +81,7 @@ timeline = [{ at = "1s", do = "power-loss", node = "n1", keep = "0%", for = "100
         def start(address, ready, client):
             return self.run_text(2, SHELL + f"""run = '''exec python3 -Sc '
 import _socket, time
-try: _socket.socket(_socket.AF_INET6)
-except OSError: listener = _socket.socket()
+listener = _socket.socket()
 listener.bind(("{address}", 7000)), listener.listen(), time.sleep(999)' '''
 ready = {{ port = {ready} }}
 [client]
@@ -93,7 +92,6 @@ port = {client}
         self.assertIn("but not on port 7001. Correct `client.port`", start("0.0.0.0", 7000, 7001))
         said = start("0.0.0.0", 7001, 7000)
         self.assertIn("help: n1 listens on 0.0.0.0:7000, but not on port 7001. Correct `ready.port`", said)
-        self.assertRegex(said, "usually harmless: [^=]*IPv6 socket")
 
     def test_a_client_that_lacks_a_method_is_an_error_in_the_scenario(self):
         text = IDLE + """[client]

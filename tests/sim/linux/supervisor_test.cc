@@ -106,6 +106,21 @@ INSTANTIATE_TEST_SUITE_P(Guests, PythonProbe,
                                          "netlink", "process", "tcp", "udp"),
                          [](const auto& test) { return test.param; });
 
+TEST(GuestCompatibility, Ipv6SocketsUseIpv4AsOnTheRealKernel) {
+  const std::string folder = SourcePath("tests/sim/linux/probes");
+  const std::string command =
+      absl::StrCat("/usr/bin/python3 -BS '", folder, "/dual_stack_probe.py'");
+  const std::string expected = OnRealKernel(command);
+  if (absl::StrContains(expected, "probe_socket: EAFNOSUPPORT")) {
+    std::puts(
+        "SKIPPED: this kernel has no IPv6; boot it without ipv6.disable=1");
+    return;
+  }
+  ASSERT_TRUE(absl::EndsWith(expected, "done\n")) << expected;
+  GuestCluster cluster(1, {{}}, {.host_folders = {folder}});
+  EXPECT_EQ(cluster.Shell(kN1, command), expected);
+}
+
 // -------------------------------------------------------------- determinism
 
 struct AuditedRun {
@@ -308,7 +323,7 @@ TEST(GuestCompatibility, RecordsEveryRefusalButKeepsTheVerdict) {
   const std::vector<std::string> expected = {
       "write to /var/lib 30",    "write to /proc/sys/vm/swappiness 13",
       "/proc/PID/sched 2",       "io_uring_setup 38",
-      "IPv6 socket 97",          "ioctl 0x1234 25",
+      "IPv6 address 99",         "ioctl 0x1234 25",
       "message flag MSG_OOB 95", "socket option 9999 at level 6 92"};
   EXPECT_EQ(refused, expected);
   EXPECT_TRUE(cluster.guests().unsupported().empty());
@@ -431,7 +446,7 @@ TEST(GuestFailedStart, HasAdviceForEachKindOfObstacle) {
         std::pair("exec bash -c ': < /dev/tcp/example.com/80'",
                   "help: there is no DNS"),
         std::pair("exec bash -c ': < /dev/tcp/::1/80' 2> /dev/null",
-                  "help: there is no IPv6"),
+                  "help: nodes have no IPv6 addresses"),
         std::pair("echo starting; cat /sys/missing 2> /dev/null",
                   "after this refusal: /sys/missing. If cat depends on it")}) {
     const std::string text = ExplainStartOf(command);

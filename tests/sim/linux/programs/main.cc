@@ -165,7 +165,10 @@ void Refusals() {
   Show("option", setsockopt(tcp, IPPROTO_TCP, 9999, &on, sizeof on));
   Show("flag", send(tcp, "x", 1, MSG_OOB));
   Show("ioctl", ioctl(tcp, 0x1234));
-  Show("IPv6", socket(AF_INET6, SOCK_STREAM, 0));
+  const sockaddr_in6 loopback{AF_INET6, 0, 0, in6addr_loopback, 0};
+  Show("IPv6",
+       bind(socket(AF_INET6, SOCK_STREAM, 0),
+            reinterpret_cast<const sockaddr*>(&loopback), sizeof loopback));
   Show("io_uring", syscall(SYS_io_uring_setup, 1, nullptr));
   Show("sched", open("/proc/self/sched", O_RDONLY));
   Show("sysctl", open("/proc/sys/vm/swappiness", O_WRONLY));
