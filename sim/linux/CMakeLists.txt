@@ -5,8 +5,8 @@ add_subdirectory(image)
 # The TCP and UDP of guests and of their clients. It needs no operating system.
 wringer_library(
   sim_guest_net
-  SOURCES net/network_stack.cc net/packet.cc net/packet_capture.cc net/tcp_connection.cc
-          net/tcp_stream.cc
+  SOURCES net/name_server.cc net/network_stack.cc net/packet.cc net/packet_capture.cc
+          net/tcp_connection.cc net/tcp_stream.cc
   HEADERS net/alarm.h
   DEPS engine_base sim_core sim_net absl::function_ref absl::status absl::statusor
   PRIVATE_DEPS absl::strings)

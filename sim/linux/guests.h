@@ -50,7 +50,8 @@ struct GuestNode {
   NodeRuntime* runtime = nullptr;
   // Null: kDataFolder is in memory, and empty at each start.
   SimDisk* disk = nullptr;
-  // All nodes know this name. Empty: "n1", "c2" and so on.
+  // All nodes can resolve this name; that of a container only while its
+  // command runs. Empty: "n1", "c2" and so on.
   std::string host_name{};
   // Further names. Several nodes may share one.
   std::vector<std::string> aliases{};

@@ -1,5 +1,5 @@
-// What test drivers report, and Compose applications. Each line is also a
-// logged operation, and the checkers must accept the resulting history.
+// What guests report or ask the DNS, and Compose applications. Each line is
+// also a logged operation, and the checkers must accept the resulting history.
 #include <cstddef>
 #include <cstdint>
 
@@ -8,6 +8,7 @@
 #include "reports/exchanges/check_exchanges.h"
 #include "reports/history/exchanges.h"
 #include "sim/linux/deployment/sanitizer_reports.h"
+#include "sim/linux/net/name_server.h"
 #include "sim/systems/programs/compose/compose.h"
 #include "sim/systems/programs/drivers/antithesis.h"
 #include "sim/systems/programs/drivers/junit.h"
@@ -19,6 +20,9 @@ namespace {
 void TakeDriverOutput(Slice text) {
   ParseJUnit(text).IgnoreError();
   ConvertCompose({text}).IgnoreError();
+  const auto response =
+      guest::AnswerDnsQuery(text, {{1, {"a", "b.c"}}, {2, {"a"}}}, 1);
+  WR_CHECK(response.value_or("").size() <= 512);
   const World world{WorldOptions{}};
   reports::History history;
   CallRecorder calls(&world, &history, /*max_value_size=*/0);

@@ -78,9 +78,9 @@ constexpr std::pair<const char*, const char*> kConstantFiles[] = {
     {"/sys/block/vdb/queue/rotational", "0\n"},
     {"/sys/kernel/mm/transparent_hugepage/enabled", "always madvise [never]\n"},
     {"/etc/nsswitch.conf",
-     "hosts: files\npasswd: files\ngroup: files\nservices: files\n"
+     "hosts: files dns\npasswd: files\ngroup: files\nservices: files\n"
      "protocols: files\n"},
-    {"/etc/resolv.conf", ""},
+    {"/etc/resolv.conf", "nameserver 127.0.0.11\noptions ndots:0\n"},
 };
 
 std::string MemoryInfo() {

@@ -127,7 +127,8 @@ void PlanEtc(const StringMap<std::string>& files, RootPlanner* plan) {
   };
   const bool covers = is_on_host("/etc/hosts") && is_on_host("/etc/passwd") &&
                       is_on_host("/etc/group") &&
-                      is_on_host("/etc/nsswitch.conf");
+                      is_on_host("/etc/nsswitch.conf") &&
+                      is_on_host("/etc/resolv.conf");
   covers ? plan->Show("/etc") : ShowEtcByEntry(files, plan);
   for (const auto& [path, text] : files) {
     if (!path.starts_with("/etc/")) continue;

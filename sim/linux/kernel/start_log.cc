@@ -298,8 +298,9 @@ std::string StartLog::AdviceFromRefusals() const {
                         " to keep its files there");
   }
   if (FindMarkedLine(lines_, kUnknownHostMarkers, false) != lines_.end()) {
-    return "there is no DNS and no internet. Guests can resolve only localhost "
-           "and the names and `aliases` of nodes";
+    return "there is no internet. Only the names and `aliases` of nodes "
+           "resolve, "
+           "and those of a container only while it runs; see `depends_on`";
   }
   return AdviceForLastRefusal();
 }

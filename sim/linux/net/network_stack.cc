@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/random.h"
+
 namespace wringer::sim::guest {
 namespace {
 
@@ -208,6 +210,14 @@ void NetworkStack::OnPacket(Slice bytes) {
   using Kind = Packet::Kind;
   const std::optional<Packet> packet = DecodePacket(bytes);
   if (!packet) return;
+  if (packet->kind == Kind::kDatagram && packet->to == kNameServer && hosts_) {
+    // A counter would repeat itself with a fixed pattern of queries.
+    const std::optional<std::string> response =
+        AnswerDnsQuery(packet->data, hosts_(),
+                       Mix64(std::uint64_t(runtime_->busy_until())) >> 32);
+    if (response) SendDatagram(kNameServer, packet->from, *response);
+    return;
+  }
   if (packet->kind == Kind::kDatagram) {
     const DatagramReceiver* receiver =
         OwnerOf(receivers_, packet->to, packet->from);

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/linux/net/name_server.h"
 #include "sim/linux/net/packet.h"
 #include "sim/linux/net/tcp_connection.h"
 #include "sim/world/core/node_runtime.h"
@@ -74,6 +75,12 @@ class NetworkStack final : private env::MessageReceiver {
   // The handler stays until the owner's StopReceiving.
   void SetRefusalHandler(std::uint64_t owner, RefusalHandler handler);
 
+  // From now on, the machine answers DNS queries to kNameServer with what
+  // `hosts` returns at that moment. Programs can still bind to port 53.
+  void ServeNames(std::function<std::vector<HostRecord>()> hosts) {
+    hosts_ = std::move(hosts);
+  }
+
   // Delivers the packets that the machine has sent to itself, and their
   // responses. Linux does that before the sending syscall returns. Without this
   // call, it happens in the node's next event.
@@ -112,6 +119,7 @@ class NetworkStack final : private env::MessageReceiver {
   std::map<std::uint64_t, RefusalHandler> refusal_handlers_;  // by owner
   std::deque<std::string> loopback_;                          // encoded packets
   Alarm loopback_alarm_;
+  std::function<std::vector<HostRecord>()> hosts_;  // see ServeNames
   // When TIME_WAIT ends, by local endpoint and TcpConnection::reuses_address.
   std::map<std::pair<Endpoint, bool>, Nanos> time_wait_;
 };

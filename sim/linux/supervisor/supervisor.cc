@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
@@ -141,6 +142,20 @@ struct Machine {
   FileTimes file_times{};
 };
 
+HostRecord RecordOf(const Machine& machine) {
+  HostRecord host{AddressOf(machine.node.runtime->id()), machine.node.aliases};
+  host.names.insert(host.names.begin(), machine.node.host_name);
+  return host;
+}
+
+// True if the node is up, and its program has not exited.
+bool IsRunning(const Machine& machine) {
+  if (machine.kernel == nullptr) return false;
+  return (machine.node.command.empty() && machine.node.arguments.empty()) ||
+         std::ranges::any_of(machine.kernel->processes(),
+                             &Process::IsEntryPoint);
+}
+
 class Supervisor final : public Guests {
  public:
   Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
@@ -246,6 +261,8 @@ class Supervisor final : public Guests {
   Kernel& KernelOf(NodeId node) const;
   // REQUIRES: the machine has power.
   SandboxPlan PlanSandbox(const Machine& machine) const;
+  std::string HostsFile(const Machine& reader) const;
+  std::vector<HostRecord> DnsRecords() const;
   CommandId NewCommand() { return CommandId(++commands_); }
   absl::Status Launch(const Command& command, const std::string& text);
   absl::Status LaunchMain(NodeId node);
@@ -261,7 +278,6 @@ class Supervisor final : public Guests {
   bool run_ended_ = false;
   World* world_ = nullptr;
   RunState run_;
-  std::string hosts_ = "127.0.0.1 localhost\n";
   std::vector<sock_filter> filter_;
   std::vector<sock_filter> container_filter_;
   std::map<NodeId, Machine> machines_;
@@ -283,11 +299,6 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
   for (GuestNode& node : nodes) {
     const NodeId id = node.runtime->id();
     world_ = node.runtime->world();
-    absl::StrAppend(&hosts_, AddressText(AddressOf(id)), " ", node.host_name);
-    for (const std::string& alias : node.aliases) {
-      absl::StrAppend(&hosts_, " ", alias);
-    }
-    hosts_ += '\n';
     if (node.container) {
       for (const BindMount& mount : node.container->mounts)
         use.shown.insert(mount.source);
@@ -372,6 +383,29 @@ Kernel& Supervisor::KernelOf(NodeId node) const {
   return *Of(node).kernel;
 }
 
+// Other containers are only in the DNS, because they come and go.
+std::string Supervisor::HostsFile(const Machine& reader) const {
+  std::string text = "127.0.0.1 localhost\n";
+  for (const auto& [id, machine] : machines_) {
+    if (machine.node.container && &machine != &reader) continue;
+    HostRecord host = RecordOf(machine);
+    // An alias may also name other containers.
+    if (machine.node.container) host.names.resize(1);
+    absl::StrAppend(&text, AddressText(host.address), " ",
+                    absl::StrJoin(host.names, " "), "\n");
+  }
+  return text;
+}
+
+std::vector<HostRecord> Supervisor::DnsRecords() const {
+  std::vector<HostRecord> hosts;
+  for (const auto& [id, machine] : machines_) {
+    if (!machine.node.container || IsRunning(machine))
+      hosts.push_back(RecordOf(machine));
+  }
+  return hosts;
+}
+
 SandboxPlan Supervisor::PlanSandbox(const Machine& machine) const {
   const NodeRuntime& runtime = *machine.node.runtime;
   const auto key = [&](std::uint64_t boot) {
@@ -383,7 +417,7 @@ SandboxPlan Supervisor::PlanSandbox(const Machine& machine) const {
                    .machine_key = key(0),
                    .boot_key = key(runtime.incarnation().value() + 1)},
                   *machine.network);
-  files["/etc/hosts"] = hosts_;
+  files["/etc/hosts"] = HostsFile(machine);
   for (const auto& [name, text] : options_.files) {
     files[absl::StrCat(kFilesFolder, "/", name)] = text;
   }
@@ -410,6 +444,7 @@ absl::Status Supervisor::StartIdle(NodeId node) {
   if (machine.network == nullptr) {
     runtime->Boot();
     machine.network = std::make_unique<NetworkStack>(network_, runtime);
+    machine.network->ServeNames([this] { return DnsRecords(); });
     machine.last_pid = 1;
   }
   WR_ASSIGN_OR_RETURN(std::unique_ptr<Sandbox> sandbox,

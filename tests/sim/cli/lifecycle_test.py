@@ -98,6 +98,31 @@ while True: connection, peer = listener._accept(); os.write(connection, peer[0].
         self.run_text(0, guests("web", run="exec python3 -S /files/web.py", ready={"port": 80}) + guests("test") + file("web.py", server) +
                       command("bash -c 'read -r peer < /dev/tcp/web/80; test $peer = ::ffff:{ip}'"))
 
+    def test_a_container_resolves_only_while_it_runs(self):
+        lookups = "for i in 1 2 3 4 5; do sleep 0.4; getent ahostsv4 api >/dev/null && printf y || printf n; done > /tmp/found"
+        api = guests("api", image=self.image(), run="test -e /data/ran && { sleep 0.4; exit 0; }; >/data/ran; " + IDLE)
+        self.run_text(0, api + guests("test") + command(lookups, at="0s", name="lookups") + command('grep -x ynynn /tmp/found') +
+                      faults({"at": "600ms", "do": "crash", "node": "api", "for": "400ms"}), "--set", "run.length=2s")
+
+    def test_the_name_server(self):
+        queries = r"""import socket, struct
+socket.socket(type=socket.SOCK_DGRAM).bind(("", 53))
+def send(query):
+    with socket.socket(type=socket.SOCK_DGRAM) as server:
+        server.sendto(query, ("127.0.0.11", 53))
+        response = server.recv(512)
+    return response[3] & 15, response[7], response[len(query):]
+def query(name, kind):
+    return struct.pack(">6H", 7, 0x100, 1, 0, 0, 0) + bytes([len(name)]) + name + struct.pack(">BHH", 0, kind, 1)
+assert send(query(b"API", 1))[:2] == (0, 2) and send(query(b"api", 28))[:2] == (0, 0) and send(query(b"other", 1))[:2] == (3, 0)
+assert {send(query(b"api", 1))[2][12:16] for _ in range(20)} == {bytes([10, 0, 0, 1]), bytes([10, 0, 0, 2])}
+assert all(send(query(b"api", 1)[:size])[0] == 1 for size in range(12, 21))
+assert sorted(socket.gethostbyname_ex("api")[2]) == ["10.0.0.1", "10.0.0.2"] and socket.gethostbyaddr("10.0.0.2")[0] == "api-2"
+"""
+        self.run_text(0, guests("api-1", "api-2", aliases=["api"], image=self.image(), run=IDLE) + guests("test") +
+                      file("queries.py", queries) + command("python3 -S /files/queries.py") +
+                      command('case "$(cat /etc/resolv.conf)" in "nameserver 127.0.0.11"*) ;; *) false; esac', node="api-1", name="resolver"))
+
 
 if __name__ == "__main__":
     unittest.main(argv=house.set_up(sys.argv))

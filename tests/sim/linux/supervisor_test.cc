@@ -444,7 +444,7 @@ TEST(GuestFailedStart, HasAdviceForEachKindOfObstacle) {
        {std::pair("touch db; exec ./db", "help: ./db is not executable"),
         std::pair("mkdir /var/lib/db", "help: guests can write only to /data"),
         std::pair("exec bash -c ': < /dev/tcp/example.com/80'",
-                  "help: there is no DNS"),
+                  "help: there is no internet"),
         std::pair("exec bash -c ': < /dev/tcp/::1/80' 2> /dev/null",
                   "help: nodes have no IPv6 addresses"),
         std::pair("echo starting; cat /sys/missing 2> /dev/null",
