@@ -367,6 +367,12 @@ class Guests {
   // Sends the node's stop signal: in a container to the entry point, as Docker
   // does, and elsewhere to all processes, as systemd does. REQUIRES: Up.
   virtual void Terminate(NodeId node) = 0;
+  // Kills one process of the node's own command, which `key` selects among
+  // those whose name `matches`; the first one only if there is no other.
+  // Returns "postgres (process 7)", or "" if none matches. REQUIRES: Up.
+  virtual std::string KillProcess(NodeId node,
+                                  absl::FunctionRef<bool(Slice)> matches,
+                                  std::uint64_t key) = 0;
   // True if a guest accepts TCP connections on this port of the node.
   virtual bool IsListening(NodeId node, std::uint16_t port) const = 0;
   // Resets the node's TCP connections with others, and returns their number.

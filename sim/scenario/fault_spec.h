@@ -175,6 +175,7 @@ struct FaultSpec {
   // power-loss: if not 0, selects one of the possible states of the disk, and
   // `keep` is ignored. Higher numbers lose more.
   std::uint64_t state = 0;
+  std::string process;       // kill-process: a pattern for its name; empty: any
   Nanos by = 0;              // clock-step
   std::int64_t rate = 0;     // clock-drift, parts per million
   std::uint64_t spare = 0;   // disk-full: bytes that may still be written

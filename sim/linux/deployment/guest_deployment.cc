@@ -175,6 +175,18 @@ void GuestDeployment::Terminate(NodeId node) {
   guests_->Terminate(node);
 }
 
+std::string GuestDeployment::KillProcess(NodeId node, Slice pattern,
+                                         std::uint64_t key) {
+  const auto matches = [pattern](Slice name) {
+    return pattern.empty() || MatchesPattern(name, pattern);
+  };
+  const std::string victim =
+      reports::PrintableText(guests_->KillProcess(node, matches, key));
+  if (!victim.empty())
+    Log(node, absl::StrCat(kOwnLinePrefix, "a fault killed ", victim));
+  return victim;
+}
+
 // ---- what the programs do ----
 
 bool GuestDeployment::OnFunction(const guest::FunctionEntry& entry) {

@@ -42,6 +42,8 @@ class GuestDeployment : public BlackBox {
   bool Up(NodeId node) const override;
   bool Paused(NodeId node) const override;
   void Terminate(NodeId node) override;
+  std::string KillProcess(NodeId node, Slice pattern,
+                          std::uint64_t key) override;
   bool AwaitsRestart() const override;
   std::uint64_t ResetConnections(NodeId node) override {
     return guests_->ResetConnections(node);

@@ -178,6 +178,8 @@ class Supervisor final : public Guests {
     if (Up(node)) KernelOf(node).Release(ticket);
   }
   void Terminate(NodeId node) override;
+  std::string KillProcess(NodeId node, absl::FunctionRef<bool(Slice)> matches,
+                          std::uint64_t key) override;
   bool IsListening(NodeId node, std::uint16_t port) const override {
     return Up(node) && Of(node).network->IsListening({kAnyAddress, port});
   }
@@ -605,6 +607,27 @@ void Supervisor::Terminate(NodeId node) {
       targets.push_back(process.get());
   }
   for (Process* target : targets) kernel.Signal(*target, settings.stop_signal);
+}
+
+std::string Supervisor::KillProcess(NodeId node,
+                                    absl::FunctionRef<bool(Slice)> matches,
+                                    std::uint64_t key) {
+  Kernel& kernel = KernelOf(node);
+  std::vector<Process*> candidates;
+  for (const auto& process : kernel.processes()) {
+    if (process->origin.role == Command::Role::kMain &&
+        matches(process->program)) {
+      candidates.push_back(process.get());
+    }
+  }
+  if (candidates.empty()) return "";
+  // Killing the first process would only repeat what a crash tests.
+  if (candidates.size() > 1)
+    std::erase_if(candidates, std::mem_fn(&Process::IsEntryPoint));
+  Process& victim = *candidates[key % candidates.size()];
+  std::string name = absl::StrCat(victim.program, " (process ", victim.id, ")");
+  kernel.Signal(victim, SIGKILL);
+  return name;
 }
 
 std::vector<OutputLine> Supervisor::EndRun() {

@@ -279,6 +279,11 @@ const std::vector<Field>& NodeFields() {
           "of using `keep`; higher numbers lose more data",
           "3")
           .For(Of(K::kPowerLoss)),
+      Value<OptionalTextCodec, &S::process>(
+          "process",
+          "choose only among the processes with this name (* is a wildcard)",
+          "\"postgres\"")
+          .For(Of(K::kKillProcess)),
       Value<DurationCodec, &S::by>("by", "size of the clock jump", "\"-400ms\"")
           .Between(-kDay, kDay)
           .For(Of(K::kClockStep)),

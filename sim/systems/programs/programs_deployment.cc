@@ -156,6 +156,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   // The port on which each node must listen again after the faults.
   std::map<NodeId, std::uint32_t> service_ports_;
   std::set<NodeId> listening_;  // on those ports, while no fault is active
+  std::uint64_t observed_changes_ = 0;  // FaultDriver::changes at that time
   std::map<NodeId, std::size_t> stops_without_fault_;
 };
 
@@ -423,7 +424,10 @@ void ProgramsDeployment::OnLoadBegins() {
 // A wrapper that restarts the server hides its exits, but not its closed port.
 // Some systems restart a server on purpose, so this is only a remark.
 void ProgramsDeployment::Observe() {
-  if (!testbed().driver->InForce().empty()) return listening_.clear();
+  FaultDriver& faults = *testbed().driver;
+  if (std::exchange(observed_changes_, faults.changes()) != faults.changes())
+    listening_.clear();
+  if (!faults.InForce().empty()) return listening_.clear();
   for (const auto& [node, port] : service_ports_) {
     if (IsListening(node, port)) {
       listening_.insert(node);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/names.h"
 #include "sim/systems/programs/spec/programs_spec.h"
@@ -144,6 +145,35 @@ void SpareNodes(std::uint64_t seed, Scenario* s) {
   s->faults = {.timeline = std::move(kept), .random = {}};
 }
 
+// Only a server with a restart policy can survive the death of any process. The
+// kills replace the deaths of whole nodes, whose restart would hide a hang.
+void AddProcessKills(std::uint64_t seed, Scenario* s) {
+  std::vector<NodeId> nodes;
+  for (const GuestSpec& row : Programs(*s).guests) {
+    if (row.restart == RestartPolicy::kNo || Spares(row, FaultKind::kCrash) ||
+        Spares(row, FaultKind::kKillProcess)) {
+      continue;
+    }
+    for (const std::string& name : row.nodes)
+      nodes.push_back(NodeNamed(*s, name));
+  }
+  Draw draw(seed, SwarmGroup::kProcessFaults, 7);
+  if (nodes.empty() || !draw.Percent(30)) return;
+  s->faults = {.timeline = PlanFaults(*s, seed), .random = {}};
+  std::erase_if(s->faults.timeline, [](const FaultSpec& fault) {
+    return InfoOf(fault.kind).causes >= NodeState::kCrashed;
+  });
+  swarm::DropDependents(&s->faults.timeline);
+  for (std::uint32_t left = draw.Count(1, 3); left > 0; --left) {
+    FaultSpec& fault = s->faults.timeline.emplace_back();
+    fault.id = absl::StrCat("kill-one-", left);
+    fault.kind = FaultKind::kKillProcess;
+    fault.trigger.at = draw.Between(0, s->run.length - 1);
+    fault.nodes = {
+        Target::Node(nodes[draw.Count(0, std::uint32_t(nodes.size() - 1))])};
+  }
+}
+
 }  // namespace
 
 void ResetListedOptions(const Scenario& base, Scenario* given) {
@@ -181,6 +211,7 @@ void FinishProgramsSwarm(std::uint64_t seed, const DrawnFaults& faults,
   if (faults.drawn) {
     ReplaceDrivers(seed, s);
     SpareNodes(seed, s);
+    if (!faults.aim) AddProcessKills(seed, s);
   }
   DrawOptions(seed, s);
 }

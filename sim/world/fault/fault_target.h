@@ -107,11 +107,18 @@ class FaultTarget {
   // Paused(node).
   virtual std::uint64_t Resume(NodeId node) = 0;
 
-  // Both are only for guests. REQUIRES: Up(node).
+  // These are only for guests. REQUIRES: Up(node).
   // Sends the stop signal. The node may stay up until it is killed.
   virtual void Terminate(NodeId) {}
   // Returns how many TCP connections were reset.
   virtual std::uint64_t ResetConnections(NodeId) { return 0; }
+  // Kills one of the server's processes, which `key` selects among those whose
+  // name matches `pattern` (empty: all). Returns "postgres (process 7)", or ""
+  // if there is none.
+  virtual std::string KillProcess(NodeId, Slice /*pattern*/,
+                                  std::uint64_t /*key*/) {
+    return "";
+  }
 
   // ---- parts of the world ----
   virtual World& world() = 0;

@@ -28,6 +28,7 @@ std::unique_ptr<Injector> NewInjector(const InjectorContext& context) {
     case FaultKind::kStall:
     case FaultKind::kShutdown:
     case FaultKind::kResetConnections:
+    case FaultKind::kKillProcess:
       return NewProcessInjector(context);
     case FaultKind::kSlowCpu:
       return NewCpuInjector(context);

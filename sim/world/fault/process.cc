@@ -1,11 +1,12 @@
 // crash, power-loss, os-crash, wipe: kill the node, and restart it when the
 // fault ends. pause: the node runs nothing while time passes for the others.
-// For guests, also stall, shutdown and reset-connections.
+// For guests, also stall, shutdown, reset-connections and kill-process.
 #include <algorithm>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/counted.h"
 #include "sim/world/fault/injector.h"
 
@@ -263,6 +264,42 @@ class ResetInjector : public Injector {
   std::uint64_t reset_ = 0;
 };
 
+class KillProcessInjector : public Injector {
+ public:
+  explicit KillProcessInjector(const InjectorContext& context)
+      : context_(context) {}
+
+  void Begin() override {
+    FaultTarget& cluster = *context_.cluster;
+    for (const NodeId node : context_.fault->nodes) {
+      if (!cluster.Up(node)) {
+        Mask(node, " was not running");
+        continue;
+      }
+      std::string victim = cluster.KillProcess(
+          node, context_.fault->pinned.process,
+          RandomKey(context_.key, Purpose("fault.process"), node.value()));
+      if (victim.empty()) {
+        Mask(node, " had no such process");
+      } else {
+        victims_.push_back(std::move(victim));
+      }
+    }
+  }
+  void End() override {}
+  FaultEffect effect() const override {
+    return {.count = victims_.size(),
+            .text = victims_.empty()
+                        ? ""
+                        : "killed " + absl::StrJoin(victims_, ", "),
+            .masked = masked_};
+  }
+
+ private:
+  InjectorContext context_;
+  std::vector<std::string> victims_;
+};
+
 }  // namespace
 
 std::unique_ptr<Injector> NewProcessInjector(const InjectorContext& context) {
@@ -273,6 +310,8 @@ std::unique_ptr<Injector> NewProcessInjector(const InjectorContext& context) {
       return std::make_unique<StallInjector>();
     case FaultKind::kResetConnections:
       return std::make_unique<ResetInjector>(context);
+    case FaultKind::kKillProcess:
+      return std::make_unique<KillProcessInjector>(context);
     default:
       return std::make_unique<DeathInjector>(context);
   }

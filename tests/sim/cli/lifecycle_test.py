@@ -3,6 +3,7 @@
     lifecycle_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import sys
+import tomllib
 import unittest
 
 import house
@@ -122,6 +123,38 @@ assert sorted(socket.gethostbyname_ex("api")[2]) == ["10.0.0.1", "10.0.0.2"] and
         self.run_text(0, guests("api-1", "api-2", aliases=["api"], image=self.image(), run=IDLE) + guests("test") +
                       file("queries.py", queries) + command("python3 -S /files/queries.py") +
                       command('case "$(cat /etc/resolv.conf)" in "nameserver 127.0.0.11"*) ;; *) false; esac', node="api-1", name="resolver"))
+
+
+class KillProcess(images_test.WithImages):
+    # It waits forever for the result of a worker that was killed.
+    POOL = "while :; do sleep 0.3 || exec cat; >/tmp/progress; done"
+    PROGRESS = command("rm -f /tmp/progress; sleep 2; test -e /tmp/progress", node="worker")
+
+    def kill(self, code, run, process, **keys):
+        return self.run_text(code, guests("worker", run=run, **keys) + self.PROGRESS +
+                             faults({"at": "500ms", "do": "kill-process", "node": "worker", "process": process}), "--ledger")
+
+    def test_one_process_dies_and_the_others_go_on(self):
+        self.assertIn("killed sleep (process", self.kill(1, self.POOL, "sl*"))
+        self.kill(0, self.POOL.replace(" || exec cat", ""), "sleep")
+        self.assertIn("worker had no such process", self.kill(4, self.POOL, "other"))
+
+    def test_the_restart_policy_applies_to_the_first_process(self):
+        self.assertIn("exited with code 137", self.kill(0, self.POOL, "sh", restart="on-failure"))
+        self.assertIn("worker halted", self.kill(1, self.POOL, "sh"))
+
+    def test_generated_faults_find_the_hang_and_spare_a_correct_pool(self):
+        for code, run in (1, self.POOL), (0, self.POOL.replace(" || exec cat", "")):
+            scenario = self.write("s.toml", HEAD + guests("worker", run=run, restart="always") + self.PROGRESS)
+            self.call(code, "sweep", scenario, "--swarm", "--seeds", "1..16", "-j", "1", "--out", self.results)
+
+    def test_only_nodes_that_can_survive_it_are_chosen(self):
+        scenario = self.write("s.toml", HEAD + guests("plain", run=IDLE) + guests("worker", run=IDLE, restart="always") +
+                              guests("job", role="job", run="true", restart="on-failure") +
+                              guests("spared", run=IDLE, restart="always", spare_from=["crash"]))
+        dumps = [tomllib.loads(house.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout) for seed in range(1, 17)]
+        self.assertEqual({fault["node"] for dump in dumps for fault in dump["faults"].get("timeline", []) if fault["do"] == "kill-process"},
+                         {"worker"})
 
 
 if __name__ == "__main__":
