@@ -103,22 +103,12 @@ const Table& ReadyTable() {
   return kTable;
 }
 
-const Table& GuestTable() {
+// Adds the keys that say when the nodes start and how they stop.
+Table WithLifecycleKeys(Table table) {
   using S = GuestSpec;
-  static const Table kTable = Section<S>(
-      "Nodes that run the same command.",
-      {Value<TextListCodec, &S::nodes>("nodes", "host names, such as db or n1",
-                                       "[\"n1\", \"n2\"]")
-           .Required(),
-       Value<TextListCodec, &S::aliases>(
-           "aliases", "additional host names that resolve to these nodes",
-           "[\"postgres\"]"),
-       Value<Maybe<ChoiceCodec<NodeRole>>, &S::role>(
-           "role",
-           "role of the nodes (default: server if they have a program, "
-           "otherwise driver). Jobs and drivers get only network faults",
-           "\"driver\""),
-       Value<TextListCodec, &S::depends_on>(
+  table.fields.insert(
+      std::ranges::find(table.fields, Slice("image"), &Field::key),
+      {Value<TextListCodec, &S::depends_on>(
            "depends_on",
            "names or aliases of the nodes that must be ready before these "
            "first start",
@@ -133,7 +123,25 @@ const Table& GuestTable() {
            "\"SIGINT\""),
        Value<DurationCodec, &S::stop_grace_period>(
            "stop_grace_period",
-           "time after the stop signal at which the node is killed"),
+           "time after the stop signal at which the node is killed")});
+  return table;
+}
+
+const Table& GuestTable() {
+  using S = GuestSpec;
+  static const Table kTable = WithLifecycleKeys(Section<S>(
+      "Nodes that run the same command.",
+      {Value<TextListCodec, &S::nodes>("nodes", "host names, such as db or n1",
+                                       "[\"n1\", \"n2\"]")
+           .Required(),
+       Value<TextListCodec, &S::aliases>(
+           "aliases", "additional host names that resolve to these nodes",
+           "[\"postgres\"]"),
+       Value<Maybe<ChoiceCodec<NodeRole>>, &S::role>(
+           "role",
+           "role of the nodes (default: server if they have a program, "
+           "otherwise driver). Jobs and drivers get only network faults",
+           "\"driver\""),
        Value<OptionalTextCodec, &S::image>(
            "image",
            "root file system: a `docker save` archive, an OCI layout or a "
@@ -183,7 +191,7 @@ const Table& GuestTable() {
            "fault kinds that the swarm never injects on these nodes; \"*\": "
            "all",
            "[\"power-loss\"]"),
-       SubTable<&S::ready>("ready", ReadyTable)});
+       SubTable<&S::ready>("ready", ReadyTable)}));
   return kTable;
 }
 
