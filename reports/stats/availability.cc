@@ -16,8 +16,8 @@ constexpr std::int64_t kMillisecond = 1000000;
 constexpr std::int64_t kMinPatience = 50 * kMillisecond;
 constexpr std::int64_t kMaxPatience = 1000 * kMillisecond;
 
-// The median latency of a client is used only if it has this many answers. With
-// fewer, an outage could distort the median, so its fastest answer is used.
+// A median is used only if it has this many answers. With fewer, the fastest
+// answer is used, which no outage can distort.
 constexpr std::size_t kMinAnswers = 8;
 constexpr std::size_t kMinAnswersForFastest = 3;
 
@@ -29,20 +29,42 @@ std::int64_t MedianOf(std::vector<std::int64_t>* values) {
   return *median;
 }
 
-std::int64_t PatienceOf(const std::vector<ClientCall>& calls) {
-  std::vector<std::int64_t> latencies;
-  std::map<std::uint32_t, std::vector<std::int64_t>> by_client;
+// Faults and the start of the cluster delay calls, so only the calls between
+// the first answer and the first fault show the usual latency.
+std::int64_t PatienceOf(const std::vector<ClientCall>& calls,
+                        std::int64_t first_fault) {
+  struct Answers {
+    std::vector<std::int64_t> undisturbed;
+    std::size_t count = 0;
+    std::int64_t fastest = kNeverNs;
+
+    std::int64_t Usual() {
+      return undisturbed.size() < kMinAnswers ? fastest
+                                              : MedianOf(&undisturbed);
+    }
+  };
+  std::int64_t first_answer = kNeverNs;
   for (const ClientCall& call : calls) {
     if (call.outcome != Outcome::kOk) continue;
-    latencies.push_back(call.return_ns - call.call_ns);
-    by_client[call.client].push_back(latencies.back());
+    first_answer = std::min(first_answer, call.return_ns);
   }
-  std::int64_t usual = MedianOf(&latencies);
-  for (auto& [client, its_own] : by_client) {
-    if (its_own.size() < kMinAnswersForFastest) continue;
-    usual = std::max(usual, its_own.size() < kMinAnswers
-                                ? *absl::c_min_element(its_own)
-                                : MedianOf(&its_own));
+  Answers all;
+  std::map<std::uint32_t, Answers> by_client;
+  for (const ClientCall& call : calls) {
+    if (call.outcome != Outcome::kOk) continue;
+    const std::int64_t latency = call.return_ns - call.call_ns;
+    for (Answers* answers : {&all, &by_client[call.client]}) {
+      ++answers->count;
+      answers->fastest = std::min(answers->fastest, latency);
+      if (call.call_ns >= first_answer && call.return_ns <= first_fault) {
+        answers->undisturbed.push_back(latency);
+      }
+    }
+  }
+  std::int64_t usual = all.count < kMinAnswersForFastest ? 0 : all.Usual();
+  for (auto& [client, answers] : by_client) {
+    if (answers.count < kMinAnswersForFastest) continue;
+    usual = std::max(usual, answers.Usual());
   }
   return std::clamp(3 * std::min(usual, kMaxPatience), kMinPatience,
                     kMaxPatience);
@@ -81,8 +103,9 @@ std::uint32_t Tally::OkPerMillion() const {
   return all == 0 ? 1000000u : static_cast<std::uint32_t>(ok * 1000000 / all);
 }
 
-Service::Service(std::vector<ClientCall> calls, const LoadSpan& load)
-    : calls_(std::move(calls)), patience_(PatienceOf(calls_)) {
+Service::Service(std::vector<ClientCall> calls, const LoadSpan& load,
+                 std::int64_t first_fault)
+    : calls_(std::move(calls)), patience_(PatienceOf(calls_, first_fault)) {
   SortBy(calls_, [](const ClientCall& call) {
     return std::tuple(call.call_ns, call.return_ns, call.outcome);
   });
@@ -343,13 +366,22 @@ std::vector<ServedStream> MeasureService(const History& history,
   for (auto& [stream, its_calls] : calls) {
     streams.push_back({.group = stream.first,
                        .reads = stream.second,
-                       .service = Service(std::move(its_calls), load)});
+                       .service = Service(std::move(its_calls), load,
+                                          FirstFaultOf(history))});
   }
   for (std::size_t i = 1; i < streams.size(); ++i) {
     if (streams[i - 1].group != streams[i].group) continue;
     streams[i - 1].service.AddOutagesOf(streams[i].service);
   }
   return streams;
+}
+
+std::int64_t FirstFaultOf(const History& history) {
+  std::int64_t first = kNeverNs;
+  for (const FaultWindow& fault : history.faults()) {
+    if (fault.effective) first = std::min(first, fault.start_ns);
+  }
+  return first;
 }
 
 std::vector<Interval> FaultTimes(const History& history) {
