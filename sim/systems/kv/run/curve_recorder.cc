@@ -104,7 +104,7 @@ void CurveRecorder::UpdateMembers(NodeId leader,
 }
 
 void CurveRecorder::LookAtLogs(Group* group) {
-  LogPosition newest;
+  std::optional<LogPosition> newest;  // unset: no replica runs
   NodeId leader;
   const replication::Status* leads = nullptr;
   for (Copy& copy : group->copies) {
@@ -113,8 +113,12 @@ void CurveRecorder::LookAtLogs(Group* group) {
     const replication::Status* const status =
         replica == nullptr ? nullptr : replica->status();
     if (status == nullptr) continue;
-    copy.executed = replica->applied();
-    newest = std::max(newest, copy.executed);
+    // A replica that replays its own log after a restart has not fallen behind.
+    const LogPosition applied = replica->applied();
+    const bool replays = applied.index < copy.executed.index &&
+                         copy.executed.index <= status->last.index;
+    if (!replays) copy.executed = applied;
+    newest = std::max(newest.value_or(copy.executed), copy.executed);
     if (status->role != replication::Role::kLeader) continue;
     nodes_[copy.node].backlog +=
         status->last.index - std::min(status->last.index, copy.executed.index);
@@ -122,7 +126,7 @@ void CurveRecorder::LookAtLogs(Group* group) {
     leads = status;
     leader = node.id();
   }
-  if (newest.index != LogIndex()) group->newest = newest;
+  if (newest) group->newest = *newest;
   if (leads != nullptr && (leader != group->leader ||
                            leads->voters_version != group->voters_version)) {
     UpdateMembers(leader, *leads, group);

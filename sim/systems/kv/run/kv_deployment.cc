@@ -148,6 +148,7 @@ class KvDeployment final : public Deployment,
     });
   }
   void ReadReplicas(FinalReads* look);
+  void CountLostBeyondAllLogs();
   void CountLost(const std::vector<const SimNode*>& core);
   absl::flat_hash_map<OpId, bool> KeptByLogs(
       const std::vector<const SimNode*>& core);
@@ -581,6 +582,7 @@ void KvDeployment::LastLook() {
   const bool agree = result_.converged_after ||
                      (!log && result_.stuck_waived && cluster_->Converged());
   if (agree && !oracles_.empty()) CountLost(core);
+  if (!agree && log && !cluster_->sharded()) CountLostBeyondAllLogs();
   if (result_.converged_after) {
     result_.txn_versions = look.TxnVersions(&Kv(result_).txn_expired);
   }
@@ -678,6 +680,27 @@ void KvDeployment::CountLost(const std::vector<const SimNode*>& core) {
     const auto entry = kept.find(OpId(op.op_id));
     if (entry != kept.end() && !entry->second) lost.push_back(i);
   }
+}
+
+// Replicas that do not agree cannot show which writes are kept. But a write is
+// lost if no replica's log reaches its entry.
+void KvDeployment::CountLostBeyondAllLogs() {
+  LogIndex end;
+  for (const auto& node : cluster_->nodes()) {
+    const replica::Replica* const replica = node->Find(kFirstDataGroup);
+    // The disk of a replica that does not run may hold anything.
+    if (replica == nullptr || replica->status() == nullptr) return;
+    end = std::max(
+        {end, replica->status()->last.index, replica->applied().index});
+  }
+  std::vector<reports::OpIndex> lost;
+  const reports::History& history = result_.history;
+  for (reports::OpIndex i = 0; i < history.size(); ++i) {
+    const reports::Operation& op = history.op(i);
+    if (op.WriteAcknowledged() && op.place.entry() > end.value())
+      lost.push_back(i);
+  }
+  if (!lost.empty()) Kv(result_).lost_by_logs = std::move(lost);
 }
 
 // For each answered write whose log entry is known: whether a replica has it. A
