@@ -43,11 +43,12 @@ bool RunLoop::RunUntil(Nanos deadline, absl::FunctionRef<bool()> done,
       if (options_.on_progress) options_.on_progress(world_->scenario_now());
       stop_ = world_->RunUntil(next, kEventsBetweenTimeChecks);
     } while (stop_ == StopReason::kPaused);
+    // Time passes even if no event is left.
+    if (stop_ == StopReason::kQuiet || stop_ == StopReason::kDeadlock) {
+      world_->IdleUntil(next);
+    }
     on_look_();
     if (stop_ == StopReason::kEventLimit) cut_short_ = RunEnd::kEventLimit;
-    if (stop_ == StopReason::kQuiet || stop_ == StopReason::kDeadlock) {
-      return done();  // no event is left
-    }
   }
   return !over();
 }

@@ -29,7 +29,7 @@ class RunLoop {
   void StartLoad();
 
   // Runs until `done` returns true or until `deadline`, in the world's time.
-  // Returns true if done. Ends early if no event is left, or if over().
+  // Returns true if done. Ends early if over().
   bool RunUntil(Nanos deadline, absl::FunctionRef<bool()> done,
                 Nanos look_every = kLookEvery);
   // Like RunUntil, for at most `time` from now.

@@ -111,6 +111,11 @@ class World : public RunContext {
   // now() is then `deadline` unless the loop stopped for another reason. Runs
   // at most `events` events. Stopping and continuing does not change a run.
   StopReason RunUntil(Nanos deadline, std::uint64_t events = kAllEvents);
+  // Moves the time on. REQUIRES: no event is pending.
+  void IdleUntil(Nanos time) {
+    WR_CHECK(queue_.idle() && time >= now_);
+    now_ = time;
+  }
   // Runs exactly one event. False if there is none. Neither RunOne nor RunUntil
   // may be called while an event runs.
   bool RunOne();
