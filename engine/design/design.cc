@@ -191,7 +191,7 @@ const Table& PrimaryBackupTable() {
            "max_inflight", "max unacknowledged messages per backup")
            .Between(1, 100'000),
        Value<ChoiceCodec<ShipRule>, &S::ship>(
-           "ship", "replication topology for in-sync backups")});
+           "topology", "replication topology for in-sync backups")});
   return kTable;
 }
 

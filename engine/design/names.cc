@@ -51,7 +51,7 @@ WR_ENUM_NAMES(
     {"raft", "an elected leader and majorities"},
     {"quorum", "leaderless N/R/W"},
     {"chain",
-     "use primary_backup with primary_backup.ship = \"chain\" or \"craq\"",
+     "use primary_backup with primary_backup.topology = \"chain\" or \"craq\"",
      false},
     {"multi_leader", "use quorum with quorum.scope = \"region\"", false})
 WR_ENUM_NAMES(AckRule, kSync, "ack rule", {"async", "waits for no backup"},

@@ -11,6 +11,7 @@ wringer_library(
     names.cc
     parse_toml.cc
     passwords.cc
+    renamed_keys.cc
     schema.cc
     syntax_help.cc
     toml_text.cc

@@ -298,6 +298,16 @@ struct StartOf {
   using Class = typename MemberTraits<decltype(kFirst)>::Class;
 };
 
+// See Field::assign.
+template <typename Object, auto... kPath>
+bool AssignMember(const void* from, void* to) {
+  const auto& source = Follow<kPath...>(*static_cast<const Object*>(from));
+  auto& target = Follow<kPath...>(*static_cast<Object*>(to));
+  if (target == source) return false;
+  target = source;
+  return true;
+}
+
 // Makes a Field of `Object` whose value is the member at the end of `kPath`.
 // The path may start in a base class of `Object`.
 template <typename Object, typename Codec, auto... kPath>
@@ -319,6 +329,7 @@ Field ValueIn(Slice key, Slice about, Slice example = "") {
     return Codec::Write(Follow<kPath...>(*static_cast<const Object*>(object)));
   };
   f.json = [](const Field& field) { return Codec::Json(field); };
+  if constexpr (sizeof...(kPath) > 0) f.assign = AssignMember<Object, kPath...>;
   return f;
 }
 
@@ -379,6 +390,7 @@ Field Rows(Slice key, const Table& (*table)(), Slice about) {
   f.about = about;
   f.form = Field::Form::kRows;
   f.table = table;
+  f.assign = AssignMember<Object, kPath...>;
   f.append = [](void* object) -> void* {
     return &Follow<kPath...>(*static_cast<Object*>(object)).emplace_back();
   };

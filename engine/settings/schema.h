@@ -55,6 +55,10 @@ struct Field {
   std::optional<std::string> (*write)(const void* object) = nullptr;
   std::string (*json)(const Field&) = nullptr;
 
+  // For kValue and kRows. Copies the member from one object to another, and
+  // returns true if that has changed it. Null if the key has no member.
+  bool (*assign)(const void* from, void* to) = nullptr;
+
   // kTable, kRows
   const Table& (*table)() = nullptr;
   // For kTable: both return the member. If it is an unset optional, `enter`

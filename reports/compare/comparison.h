@@ -48,6 +48,8 @@ struct ComparedRun {
   // latency limit, that the run did not meet or could not measure; empty if
   // there is none.
   std::string unmet{};
+  // The ids of the required steps that did not happen, separated by commas.
+  std::string missed_steps{};
   bool unmeasured = false;  // `unmet` could not be measured
   // True if the longest write outage lasted until a client's timeout. The
   // cluster may have recovered earlier.

@@ -35,11 +35,11 @@ constexpr MeasureInfo kMeasures[] = {
     {"conflicts", "writes lost to conflicts",
      "acknowledged, and overwritten by a concurrent write", Unit::kCount, kLess,
      kAbsolute, kWorst, 0},
-    {"can_write", "write availability",
+    {"write_availability", "write availability",
      "share of time without an outage, of client time, or of successful "
      "operations, whichever is lowest, in the worst group",
      Unit::kShare, kMore, kAbsolute, kWorst, kSharp},
-    {"can_read", "read availability",
+    {"read_availability", "read availability",
      "share of time without an outage, of client time, or of successful "
      "operations, whichever is lowest, in the worst group",
      Unit::kShare, kMore, kAbsolute, kWorst, kSharp},
@@ -49,7 +49,7 @@ constexpr MeasureInfo kMeasures[] = {
     {"read_outage", "longest read outage",
      "longest time in which clients wait and no read succeeds", Unit::kTime,
      kLess, kAbsolute, kWorst, kModel},
-    {"settles", "convergence time",
+    {"convergence_time", "convergence time",
      "from the end of load and faults until all replicas agree", Unit::kTime,
      kLess, kAbsolute, kWorst, kModel},
     {"throughput", "throughput",

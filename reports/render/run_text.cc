@@ -239,6 +239,11 @@ void WriteVerdict(const RunReport& run, JsonWriter* json) {
     if (!rule.waiver.empty()) json->Field("waiver", Slice(rule.waiver));
     json->End();
   }
+  json->End().Key("expectations").Array();
+  for (const ReportExpectation& one : run.expectations) {
+    json->Object().Field("key", one.key).Field("status", one.status);
+    json->Field("reason", one.reason).End();
+  }
   json->End().End();
 }
 

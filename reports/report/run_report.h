@@ -57,6 +57,13 @@ struct ReportRule {
   std::string violation{};
 };
 
+// A key that the scenario has written in [expect].
+struct ReportExpectation {
+  std::string key;
+  std::string status;  // held, violated or unjudged
+  std::string reason;  // empty only if it held
+};
+
 struct Violation {
   std::string id;       // "safety/lost-ack"
   std::string summary;  // one line for a person
@@ -375,6 +382,7 @@ struct RunReport {
   std::vector<Violation> violations;
   std::vector<VerdictLine> lines;
   std::vector<ReportRule> rules;
+  std::vector<ReportExpectation> expectations;
   std::string recovery;            // the result of the liveness phase
   std::vector<std::string> halts;  // nodes that stopped permanently, and why
   // If the cluster did not recover: why its design does not have to recover

@@ -396,7 +396,7 @@ def simulated_figures(wringer, low, high):
     settings = [f'disk.flush="{low:.3f}ms..{high:.3f}ms"',
                 f'workload.pace="closed {THINK_S * 1000:.0f}ms"',
                 f"workload.clients={CLIENTS}", f"workload.keys.count={KEYS}",
-                f'run.length="{LENGTH_S}s"', 'workload.through="library"']
+                f'run.length="{LENGTH_S}s"', 'workload.protocol="library"']
     line = [str(wringer), "compare", str(real_cluster.SCENARIO), "--seeds", "6",
             "--axis", "storage.engine=lsm", "--json"]
     for setting in settings:

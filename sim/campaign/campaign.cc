@@ -158,8 +158,8 @@ absl::Status Campaign::Run(const OnRecord& on_record,
 }
 
 bool Campaign::InTime() const {
-  return failure_.ok() &&
-         (!options_.real_ns || HostNanos() - began_ns_ < *options_.real_ns);
+  return failure_.ok() && (!options_.real_ns || next_job_ < options_.min_runs ||
+                           HostNanos() - began_ns_ < *options_.real_ns);
 }
 
 // True if runs were put back into the queue for a retry.

@@ -22,7 +22,8 @@ bool HasRole(FaultSpec fault, const Matches& matches) {
 }
 
 bool IsDrawn(Role role) {
-  return role == Role::kAny || role == Role::kMinority;
+  return role == Role::kAny || role == Role::kFollower ||
+         role == Role::kMinority;
 }
 
 // True if the fault uses the role "old-leader". This role means the node that

@@ -216,7 +216,11 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Key("waivers");
   WriteCounts(r.waivers, &json);
   if (!r.caveats.empty()) json.Field("caveats", r.caveats);
-  if (!r.unfired.empty()) json.Field("unfired", r.unfired);
+  if (!r.missed_steps.empty()) {
+    json.Key("missed_steps").Object();
+    for (const auto& [id, why] : r.missed_steps) json.Field(id, why);
+    json.End();
+  }
   if (!r.sites.empty()) {
     json.Key("sites");
     WriteCounts(r.sites, &json);
@@ -287,7 +291,11 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   r.violated = ReadTexts(json->Find("violated"));
   r.allowed = ReadTexts(json->Find("allowed"));
   r.caveats = ReadTexts(json->Find("caveats"));
-  r.unfired = ReadTexts(json->Find("unfired"));
+  if (const Json* missed = json->Find("missed_steps")) {
+    for (std::size_t i = 0; i < missed->names.size(); ++i) {
+      r.missed_steps.emplace_back(missed->names[i], missed->items[i].text);
+    }
+  }
   r.sites = ReadCounts(json->Find("sites"));
   r.marks = ReadCounts(json->Find("marks"));
   r.mutants = ReadCounts(json->Find("mutants"));

@@ -115,9 +115,8 @@ struct RunRecord {
   std::uint64_t operations_ok = 0;
   std::int64_t simulated_ns = 0;
   std::vector<std::pair<std::string, FaultCounts>> faults;  // by kind
-  // The ids of the faults that the scenario lists in [[faults.timeline]], but
-  // that were never started in this run.
-  std::vector<std::string> unfired;
+  // The required steps of the timeline that did not happen: the id, and why.
+  std::vector<std::pair<std::string, std::string>> missed_steps;
   // The triggers of planned faults that wait for a syscall ("rename db/*.tmp"),
   // with how many of these faults fired.
   NamedCounts sites;

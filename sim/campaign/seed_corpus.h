@@ -2,7 +2,7 @@
 //
 //   scenarios/swarm/raft.toml 0x5eed safety/lost-ack
 //   scenarios/swarm/raft.toml 0x77 mark:raft.snapshot_installed
-//   swarm 0x9 safety/lost-ack --swarm --replication raft --set 'run.length=9 s'
+//   swarm 0x9 safety/lost-ack --swarm --set 'run.length=9 s'
 //
 // Words are quoted as in a shell.
 //

@@ -27,6 +27,12 @@ SeedPlan::SeedPlan(std::vector<PlannedScenario> scenarios, std::uint64_t first,
   }
 }
 
+const PlannedScenario* SeedPlan::Find(Slice path) const {
+  const auto found =
+      std::ranges::find(scenarios_, path, &PlannedScenario::path);
+  return found == scenarios_.end() ? nullptr : &*found;
+}
+
 std::optional<PlannedRun> SeedPlan::At(std::uint64_t n) const {
   if (n < named_.size()) return named_[n];
   if (unpinned_.empty()) return std::nullopt;

@@ -27,6 +27,13 @@ struct PlannedScenario {
   std::string identity;  // see IdentityOf
   // If set, the scenario runs once, with this seed.
   std::optional<std::uint64_t> pinned;
+  // Set for the one run in which fuzzing takes a file as it is written: the
+  // path of that file. `path` is then only a name.
+  std::string as_written{};
+
+  const std::string& file() const {
+    return as_written.empty() ? path : as_written;
+  }
 };
 
 struct PlannedRun {
@@ -45,6 +52,9 @@ class SeedPlan {
            std::vector<PlannedRun> extra = {});
 
   const std::vector<PlannedScenario>& scenarios() const { return scenarios_; }
+  // Null if the plan has no scenario with this path.
+  const PlannedScenario* Find(Slice path) const;
+
   // Returns run number `n`, counted from 0, or nullopt if the plan is shorter.
   std::optional<PlannedRun> At(std::uint64_t n) const;
   // True if run `n` equals an earlier run. This happens if an explicitly

@@ -189,7 +189,10 @@ bool Tally::Add(const RunRecord& record) {
   }
   for (const auto& [site, count] : record.sites) sites[site] += count;
   AddFunctions(record, this);
-  for (const std::string& id : record.unfired) ++scenario.unfired[id];
+  for (const auto& [id, why] : record.missed_steps) {
+    MissedStep& step = scenario.missed_steps[id];
+    if (++step.runs == 1 || why < step.reason) step.reason = why;
+  }
   for (const auto& [mutant, count] : record.mutants) {
     if (count > 0) ++mutants[mutant];
     scenario.mutants[mutant] += count > 0 ? 1u : 0u;
@@ -262,17 +265,6 @@ std::vector<std::string> Tally::UnreachedMutants() const {
   for (const auto& [path, scenario] : scenarios) {
     for (const auto& [mutant, reached] : scenario.mutants) {
       if (reached == 0) result.push_back(absl::StrCat(path, ": ", mutant));
-    }
-  }
-  return result;
-}
-
-std::vector<std::string> Tally::NeverFired() const {
-  std::vector<std::string> result;
-  for (const auto& [path, scenario] : scenarios) {
-    for (const auto& [id, without] : scenario.unfired) {
-      if (without == scenario.runs)
-        result.push_back(absl::StrCat(path, ": ", id));
     }
   }
   return result;

@@ -74,6 +74,11 @@ struct UndecidedRun {
   auto operator<=>(const UndecidedRun&) const = default;
 };
 
+struct MissedStep {
+  std::uint64_t runs = 0;  // in which it did not happen
+  std::string reason;      // of one of them
+};
+
 struct ScenarioTally {
   std::uint64_t runs = 0;
   std::uint64_t failed = 0;
@@ -85,8 +90,8 @@ struct ScenarioTally {
   std::int64_t real_ns = 0;
   // Number of runs that reached the mark.
   std::map<std::string, std::uint64_t> marks;
-  // Number of runs in which the fault did not fire.
-  std::map<std::string, std::uint64_t> unfired;
+  // By the id of a required step of the timeline.
+  std::map<std::string, MissedStep> missed_steps;
   // Number of runs that executed the planted bug.
   std::map<std::string, std::uint64_t> mutants;
 };
@@ -192,9 +197,6 @@ class Tally {
   // Kinds of fault that never had an effect, although they were idle (see
   // FaultCounts::idle) at least `fired` times.
   std::vector<std::string> WithoutEffect(std::uint64_t fired) const;
-  // Lists, as "PATH: id", the timeline faults that fired in no run of their
-  // scenario.
-  std::vector<std::string> NeverFired() const;
   // A copy of `kinds` with FailureKind::scenario_runs filled in.
   std::map<std::string, FailureKind> KindsWithRuns() const;
 

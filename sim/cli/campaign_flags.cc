@@ -53,43 +53,49 @@ std::string ReadSeedRange(const std::string& text, SweepOptions* sweep) {
   return "";
 }
 
-// Runs the sweep, unless its flags contradict each other.
-int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep) {
-  if (sweep.last_seed && sweep.seeds_from_commit) {
-    return Complain("--seeds and --seeds-from cannot be combined");
-  }
-  // A resumed sweep reads its runs from the results directory.
-  const bool chooses_runs = sweep.last_seed || sweep.seeds_from_commit ||
-                            !sweep.settings.empty() || !sweep.corpus.empty();
-  if (!sweep.resume.empty() && chooses_runs) {
-    return Complain(
-        "--resume uses the sweep's original options: omit --seeds, "
-        "--seeds-from, --set and --corpus, or start a new sweep");
-  }
-  const bool named = !sweep.scenarios.empty() || sweep.swarm.on;
-  if (named == sweep.resume.empty()) return SweepScenarios(common, sweep);
-  return Complain(
-      named ? "--resume takes no scenarios" : "sweep requires a scenario",
-      "give scenarios or directories, or --swarm, or --resume RESULTS");
-}
-
 }  // namespace
 
 void AddOff(CLI::App* app, const char* flag, bool* on, const char* about) {
   app->add_flag_callback(flag, [on] { *on = false; }, about);
 }
 
+int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep) {
+  if (sweep.last_seed && sweep.seeds_from_commit) {
+    return Complain("--seeds and --seeds-from cannot be combined");
+  }
+  // A resumed sweep reads its runs from the results directory.
+  const bool chooses_runs = sweep.last_seed || sweep.seeds_from_commit ||
+                            !sweep.settings.empty() || !sweep.corpus.empty() ||
+                            sweep.swarm.beyond || !sweep.swarm.feature.empty();
+  if (!sweep.resume.empty() && chooses_runs) {
+    return Complain(
+        "--resume uses the sweep's original options: omit --seeds, "
+        "--seeds-from, --set, --corpus, --beyond and --feature, or start a new "
+        "sweep");
+  }
+  const bool named = !sweep.scenarios.empty() || sweep.swarm.on;
+  if (named == sweep.resume.empty()) return SweepScenarios(common, sweep);
+  return Complain(
+      named ? "--resume takes no scenarios" : "sweep requires a scenario",
+      "give scenarios or directories, or --resume RESULTS; `fuzz` needs no "
+      "scenario");
+}
+
 void AddSweep(CommandLine* line) {
   const auto sweep = std::make_shared<SweepOptions>();
   CLI::App* app =
-      line->Add("sweep", "Run many seeds and group the failures into buckets",
+      line->Add("sweep", "Run scenarios as they are written, with many seeds",
                 CheckAndSweep, sweep);
+  AddCampaignOptions(app, sweep.get());
+  AddSwarm(app, &sweep->swarm);
+  line->AddCommon(app);
+}
+
+void AddCampaignOptions(CLI::App* app, SweepOptions* sweep) {
   app->add_option("scenarios", sweep->scenarios, "Files or directories");
-  AddParsed(app, "--seeds",
-            "Seeds to run: A..B (inclusive), or N for the first N",
-            [sweep](const std::string& text) {
-              return ReadSeedRange(text, sweep.get());
-            });
+  AddParsed(
+      app, "--seeds", "Seeds to run: A..B (inclusive), or N for the first N",
+      [sweep](const std::string& text) { return ReadSeedRange(text, sweep); });
   app->add_option_function<std::string>(
          "--seeds-from",
          [sweep](const std::string&) { sweep->seeds_from_commit = true; },
@@ -108,7 +114,6 @@ void AddSweep(CommandLine* line) {
               "Wall-clock time limit per run; exceeding it is a finding");
   AddSettings(app, &sweep->settings);
   AddMutants(app, &sweep->settings);
-  AddSwarm(app, &sweep->swarm);
   app->add_option("--resume", sweep->resume,
                   "Continue the interrupted sweep in this results directory");
   app->add_flag("--force", sweep->force, "Resume even if the build differs");
@@ -128,7 +133,6 @@ void AddSweep(CommandLine* line) {
   AddCount(app, "--keep-runs", &sweep->keep_runs,
            "Number of sweeps whose run records are kept; findings are never "
            "removed (default: 20)");
-  line->AddCommon(app);
 }
 
 std::string CheckCount(const std::string& text) {
@@ -182,28 +186,26 @@ void AddParts(CLI::App* app, sim::PartFlags* flags) {
   }
 }
 
+std::vector<CLI::Option*> AddGeneratorOptions(CLI::App* app,
+                                              sim::SwarmFlags* flags) {
+  std::vector<CLI::Option*> options = {app->add_flag(
+      "--beyond", flags->beyond,
+      "Also generate faults that the design is not required to tolerate")};
+  if (!sim::DefaultSystem().features().empty()) {
+    options.push_back(AddFeature(app, &flags->feature));
+  }
+  return options;
+}
+
 void AddSwarm(CLI::App* app, sim::SwarmFlags* flags) {
-  CLI::Option* swarm = app->add_flag(
-      "--swarm", flags->on, "Generate faults and settings from the seed");
-  app->add_flag(
-         "--beyond", flags->beyond,
-         "Also generate faults that the design is not required to tolerate")
-      ->needs(swarm);
-  const sim::SwarmNames names = sim::DefaultSystem().swarm_names();
-  if (names.models.empty()) return;
-  app->add_option("--replication", flags->model,
-                  "Built-in database: use only this replication model")
-      ->transform([](std::string name) {
-        return absl::StrReplaceAll(name, {{"-", "_"}});
-      })
-      ->check(CLI::IsMember(names.models))
-      ->needs(swarm);
-  AddFeature(app, &flags->feature)->needs(swarm);
+  CLI::Option* swarm = app->add_flag("--swarm", flags->on)->group("");
+  for (CLI::Option* option : AddGeneratorOptions(app, flags)) {
+    option->needs(swarm)->group("");
+  }
 }
 
 CLI::Option* AddFeature(CLI::App* app, std::string* feature) {
-  const std::vector<std::string> names =
-      sim::DefaultSystem().swarm_names().features;
+  const std::vector<std::string> names = sim::DefaultSystem().features();
   return app
       ->add_option(
           "--feature", *feature,

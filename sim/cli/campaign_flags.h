@@ -39,7 +39,18 @@ void AddMutants(CLI::App* app, std::vector<std::string>* settings);
 // --runner, --parts, --sshlogin, --part.
 void AddParts(CLI::App* app, sim::PartFlags* flags);
 
-// --swarm, --beyond, --replication, --feature.
+// The scenarios and the options that `sweep` and `fuzz` share.
+void AddCampaignOptions(CLI::App* app, SweepOptions* sweep);
+
+// Runs the sweep, unless its flags contradict each other.
+int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep);
+
+// --beyond, --feature.
+std::vector<CLI::Option*> AddGeneratorOptions(CLI::App* app,
+                                              sim::SwarmFlags* flags);
+
+// The same behind --swarm, which `fuzz` has replaced. The help does not show
+// them, but recorded commands use them.
 void AddSwarm(CLI::App* app, sim::SwarmFlags* flags);
 CLI::Option* AddFeature(CLI::App* app, std::string* feature);
 

@@ -18,15 +18,16 @@ constexpr Example kExamples[] = {
     {"mutants", "raft"},
     {"run", "first.toml --mutant wal_ack_before_sync"},
     {"run", "scenarios/gallery/async-failover.toml --seed 7"},
-    {"run", "--swarm --replication raft --seed 0x3c8 --html report.html"},
     {"run", "scenarios/swarm/raft.toml --log n2,replication"},
     {"replay", "results/latest/findings/NAME/capsule.toml"},
     {"replay", "CAPSULE --trace-window 7.0s..7.5s --log n2,network"},
     {"explain", "results/latest/findings/NAME/capsule.toml"},
-    {"explain", "--swarm --seed 0x3c8"},
     {"verify", "scenarios/gallery/async-failover.toml --seed 7"},
+    {"fuzz", "first.toml"},
+    {"fuzz", "--set replication.model=raft --for 10min"},
+    {"fuzz", "first.toml --seed 7 --html report.html"},
+    {"fuzz", "first.toml --seed 7 --dump"},
     {"sweep", "scenarios/swarm/raft.toml --seeds 1..1000"},
-    {"sweep", "--swarm --for 10min"},
     {"sweep", "--resume results/latest"},
     {"sweep", "scenarios/ --for 4h --runner slurm --parts 64"},
     {"score", "--mutant wal_ack_before_sync"},
@@ -59,7 +60,6 @@ constexpr Example kExamples[] = {
     {"help", "--completion bash"},
     {"scenario", "check FILE"},
     {"scenario", "list scenarios/gallery --tag shards"},
-    {"scenario", "dump --swarm --seed 0x3c8"},
 };
 
 }  // namespace

@@ -46,7 +46,7 @@ std::string VerbsOf(const CLI::App& command) {
 // A heading, and the commands below it.
 constexpr std::pair<Slice, Slice> kGroups[] = {
     {"Run a scenario", "init run scenario mutants"},
-    {"Find failures", "sweep corpus"},
+    {"Find failures", "fuzz sweep corpus"},
     {"Understand a failure", "explain shrink replay verify bisect bundle"},
     {"Test other programs and databases", "maelstrom crashcheck check"},
     {"Compare designs and learn", "compare playground query"},
@@ -89,10 +89,10 @@ constexpr std::pair<sim::ExitCode, Slice> kExitCodes[] = {
     {sim::kNotDeterministic,
      "Two runs with the same seed differ, or a file is from another build."},
     {sim::kInconclusive,
-     "There is no verdict, for example because time ran out."},
+     "There is no verdict, for example because a written step did not happen."},
     {sim::kToolFailed, "Wringer itself failed, for example to write a file."},
     {sim::kSelfTestFailed,
-     "A self-test failed: a fault has no effect, or never fires."},
+     "A self-test failed (doctor, score, crashcheck --score)."},
     {sim::kCutShort,
      "crashcheck --run found no failure, but a limit cut its search short."},
     {sim::kCannotJudge, "git bisect must skip this revision."},
@@ -114,6 +114,7 @@ std::string Troff(const std::string& text) {
 
 void AppendOptions(const CLI::App& app, std::string* out) {
   for (const CLI::Option* option : app.get_options()) {
+    if (option->get_group().empty()) continue;  // hidden
     const std::vector<std::string> flags = FlagsOf(*option);
     const std::string name =
         flags.empty() ? option->get_name(true) : absl::StrJoin(flags, ", ");

@@ -13,19 +13,12 @@ namespace {
 
 // What other tools call our commands.
 constexpr std::pair<Slice, Slice> kUsualCommands[] = {
-    {"new", "init"},
-    {"create", "init"},
-    {"test", "sweep"},
-    {"fuzz", "sweep"},
-    {"simulate", "run"},
-    {"minimize", "shrink"},
-    {"reduce", "shrink"},
-    {"reproduce", "replay"},
-    {"debug", "replay --gdb"},
-    {"list", "scenario list"},
-    {"validate", "scenario check"},
-    {"fmt", "scenario fmt"},
-    {"bugs", "mutants"},
+    {"new", "init"},           {"create", "init"},
+    {"test", "fuzz"},          {"simulate", "run"},
+    {"minimize", "shrink"},    {"reduce", "shrink"},
+    {"reproduce", "replay"},   {"debug", "replay --gdb"},
+    {"list", "scenario list"}, {"validate", "scenario check"},
+    {"fmt", "scenario fmt"},   {"bugs", "mutants"},
     {"version", "--version"},
 };
 
@@ -40,8 +33,8 @@ constexpr UsualOption kUsualOptions[] = {
      "`run` takes one --seed; `sweep` runs many, with --seeds"},
     {"sweep", "--seed", "`sweep` takes --seeds A..B; `run` takes one --seed"},
     {"compare", "--baseline", "use --relative-to KEY=VALUE"},
-    {"", "--model",
-     "use --swarm --replication NAME, or --set replication.model=NAME"},
+    {"", "--model", "use --set replication.model=NAME"},
+    {"", "--replication", "use --set replication.model=NAME"},
     {"", "--nodes", "use --set cluster.nodes=N"},
     {"", "--duration", "use --set run.length=30s"},
     {"", "--verbose", "use -v"},

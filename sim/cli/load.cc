@@ -11,6 +11,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "sim/cli/terminal.h"
 #include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_folder.h"
@@ -67,6 +68,14 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
   Complain(absl::StrCat(flag, ": cannot write \"", path, "\""),
            "the directory must exist and be writable");
   return false;
+}
+
+void WarnOfDropped(std::vector<Slice> stated, const sim::ExpectSpec& kept,
+                   Slice why) {
+  for (const Slice key : sim::StatedKeys(kept)) std::erase(stated, key);
+  if (stated.empty()) return;
+  Err(absl::StrCat("note: ", why, " expect.",
+                   absl::StrJoin(stated, ", expect."), "\n"));
 }
 
 bool MayBeSaved(const std::vector<std::string>& settings) {

@@ -35,6 +35,10 @@ bool CanWriteTo(const std::string& path, const std::string& flag);
 // if one of `settings` is for [deployment], because it may be a password.
 bool MayBeSaved(const std::vector<std::string>& settings);
 
+// Lists the `stated` keys of [expect] that `kept` lacks, after the words `why`.
+void WarnOfDropped(std::vector<Slice> stated, const sim::ExpectSpec& kept,
+                   Slice why);
+
 }  // namespace wringer::cli
 
 #endif  // WR_SIM_CLI_LOAD_H_

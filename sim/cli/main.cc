@@ -10,6 +10,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
 #include "engine/settings/units.h"
 #include "sim/cli/campaign_flags.h"
 #include "sim/cli/command_line.h"
@@ -72,8 +73,10 @@ void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
   app->add_option(
       "--history", options->history,
       "Write the history to this file; FILE.edn is in Jepsen's format");
-  app->add_option("--html", options->files.html,
-                  "Write an HTML report to this file");
+  if (app->get_option_no_throw("--html") == nullptr) {
+    app->add_option("--html", options->files.html,
+                    "Write an HTML report to this file");
+  }
   app->add_option("--perfetto", options->files.perfetto,
                   "Write a trace for ui.perfetto.dev to this file");
   app->add_option("--syscalls", options->syscalls,
@@ -107,6 +110,71 @@ void AddRun(CommandLine* line) {
   AddChosenRun(app, options.get());
   line->AddCommon(app);
   AddRunOutput(app, options.get());
+}
+
+struct FuzzOptions {
+  SweepOptions campaign;
+  RunOptionsCli run;  // with --seed
+  bool dump = false;
+};
+
+int Fuzz(const CommonOptions& common, FuzzOptions options) {
+  constexpr std::int64_t kDefaultBudget = 60 * kSecond;
+  SweepOptions& campaign = options.campaign;
+  campaign.swarm.on = campaign.resume.empty();
+  RunOptionsCli& run = options.run;
+  if (!run.seed) {
+    if (campaign.swarm.on && !campaign.last_seed && !campaign.runs &&
+        !campaign.real_ns) {
+      campaign.real_ns = kDefaultBudget;
+    }
+    return CheckAndSweep(common, campaign);
+  }
+  if (campaign.scenarios.size() > 1) {
+    return Complain("--seed repeats one run", "give one scenario, or none");
+  }
+  if (options.dump) {
+    return ScenarioTool(common, {.verb = "dump",
+                                 .paths = campaign.scenarios,
+                                 .tags = {},
+                                 .html = "",
+                                 .swarm = campaign.swarm,
+                                 .seed = run.seed,
+                                 .settings = campaign.settings});
+  }
+  if (!campaign.scenarios.empty()) run.scenario = campaign.scenarios[0];
+  run.swarm = campaign.swarm;
+  run.settings = campaign.settings;
+  run.files.html = campaign.html;
+  return RunScenario(common, run);
+}
+
+void AddFuzz(CommandLine* line) {
+  const auto options = std::make_shared<FuzzOptions>();
+  CLI::App* app = line->Add(
+      "fuzz", "Add generated faults to scenarios, for a minute by default",
+      Fuzz, options);
+  AddCampaignOptions(app, &options->campaign);
+  const std::vector<CLI::Option*> of_campaigns = app->get_options();
+  AddGeneratorOptions(app, &options->campaign.swarm);
+  line->AddCommon(app);
+  const std::size_t before = app->get_options().size();
+  AddSeed(app, &options->run.seed, "Repeat the one run of this seed");
+  app->add_flag("--dump", options->dump,
+                "Print the run's scenario instead of running it");
+  AddRunOutput(app, &options->run);
+  CLI::Option* const seed = app->get_option("--seed");
+  const std::vector<CLI::Option*> all = app->get_options();
+  for (CLI::Option* option : absl::MakeConstSpan(all).subspan(before)) {
+    option->group("One run");
+    if (option != seed) option->needs(seed);
+  }
+  constexpr Slice kOfBoth[] = {"--help", "scenarios", "--set", "--mutant",
+                               "--html"};
+  for (CLI::Option* option : of_campaigns) {
+    if (!absl::c_linear_search(kOfBoth, option->get_name()))
+      option->excludes(seed);
+  }
 }
 
 void AddReplay(CommandLine* line, const Extras& extras) {
@@ -230,6 +298,7 @@ int Main(int argc, char** argv, const Extras& extras) {
   AddReplay(&line, extras);
   AddExplain(&line, extras);
   AddVerify(&line, extras);
+  AddFuzz(&line);
   AddSweep(&line);
   AddShrink(&line, extras);
   if (extras.add_commands) extras.add_commands(&line);
@@ -257,8 +326,7 @@ int MainOfOneSystem(int argc, char** argv) {
     top->description(
         "Test this system with deterministic simulation and fault injection.");
     top->footer(absl::StrCat(
-        "To get started:\n  ", sim::ProgramName(),
-        " sweep --swarm --seeds 1..300\n\n",
+        "To get started:\n  ", sim::ProgramName(), " fuzz\n\n",
         "To run a server outside the simulator:\n  ", sim::ProgramName(),
         " serve n1 DIR ADDRESS-OF-n1 ADDRESS-OF-n2 ... [--client]"));
   };

@@ -13,6 +13,7 @@
 #include "reports/history/json_writer.h"
 #include "reports/render/gallery.h"
 #include "sim/campaign/materialise.h"
+#include "sim/campaign/sweep/generated_run.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/errors.h"
 #include "sim/cli/load.h"
@@ -98,9 +99,11 @@ int DumpSwarm(const CommonOptions& common, const ScenarioOptions& options) {
   const auto base = LoadSwarmBase(
       common, options.paths.empty() ? "" : options.paths[0], options.settings);
   if (!base) return sim::kUsage;
-  const sim::Scenario scenario = sim::ScenarioOfSeed(
-      options.swarm, *base, options.settings, *options.seed);
-  Out(sim::DumpScenario(sim::WithPlannedFaults(scenario, *options.seed)));
+  const sim::ParseResult run =
+      sim::ScenarioOfSeed(options.swarm, *base, *options.seed);
+  PrintDiagnostics(common, run.diagnostics);
+  if (!run.ok()) return sim::kUsage;
+  Out(sim::DumpScenario(sim::WithRandomFaultsListed(*run.scenario)));
   return sim::kHeld;
 }
 

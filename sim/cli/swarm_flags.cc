@@ -29,7 +29,7 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
                                    const std::optional<std::uint64_t>& seed) {
   if (path.empty() && !swarm.on) {
     Complain(absl::StrCat(command, " requires a scenario"),
-             "give a scenario, or --swarm");
+             "give a scenario; `fuzz` generates one");
     return std::nullopt;
   }
   auto scenario = swarm.on ? LoadSwarmBase(common, path, settings)
@@ -37,23 +37,22 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
   if (!scenario) return std::nullopt;
   ChosenRun run;
   run.seed = ChooseSeed(seed, *scenario);
-  run.scenario = sim::ScenarioOfSeed(swarm, *scenario, settings, run.seed);
+  sim::ParseResult chosen = sim::ScenarioOfSeed(swarm, *scenario, run.seed);
+  PrintDiagnostics(common, chosen.diagnostics);
+  if (!chosen.ok()) return std::nullopt;
+  run.scenario = *std::move(chosen.scenario);
   run.subject = path.empty() ? sim::kSwarmPath : path;
-  if (!swarm.on) return run;
-  for (const std::string& setting :
-       sim::ChangedBySwarm(settings, run.scenario)) {
-    Err(absl::StrCat(
-        "warning: `--set ", setting,
-        "` does not apply to this run: the swarm changed it to fit "
-        "the generated design\n"));
-  }
   return run;
 }
 
 std::string RunLine(Slice command, const sim::SwarmFlags& swarm,
                     const std::string& path, std::uint64_t seed,
                     const std::vector<std::string>& settings) {
-  return absl::StrCat(sim::ProgramName(), " ", command, sim::SwarmWords(swarm),
+  const std::string verb = !swarm.on ? std::string(command)
+                           : command == "run"
+                               ? "fuzz"
+                               : absl::StrCat(command, " --swarm");
+  return absl::StrCat(sim::ProgramName(), " ", verb, sim::SwarmWords(swarm),
                       path.empty() ? "" : " " + ShellQuoted(path), " --seed ",
                       sim::SeedText(seed), sim::SetFlags(settings));
 }

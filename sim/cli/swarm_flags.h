@@ -1,6 +1,5 @@
-// --swarm: the seed draws the design, the load and the faults of the scenario
-// (System::DrawSwarm). All other settings come from a base: a scenario file, or
-// the defaults.
+// Selects the run of a command: a scenario as it is written, or one that
+// fuzzing generates from it.
 #ifndef WR_SIM_CLI_SWARM_FLAGS_H_
 #define WR_SIM_CLI_SWARM_FLAGS_H_
 
@@ -17,10 +16,7 @@
 
 namespace wringer::cli {
 
-// Returns the base scenario of the swarm: the file at `path`, or the defaults
-// if `path` is "" or kSwarmPath. The `settings` are only validated here;
-// ScenarioOfSeed applies them. If the file or the settings have errors, prints
-// them and returns nullopt.
+// Like sim::LoadSwarm, but prints the diagnostics.
 std::optional<sim::Scenario> LoadSwarmBase(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings);

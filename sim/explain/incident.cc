@@ -81,8 +81,13 @@ void AddEvidence(const JudgedRun& run, const RuleResult& broken,
              broken.rule == Rule::kCarriesLoad) {
     const auto& time = result.liveness.outages[broken.evidence].time;
     waited(time.from_ns, time.length());
-  } else if (broken.rule == Rule::kExpectAvailability) {
-    waited(level.window.from_ns, run.scenario.expect.availability.window);
+  } else if (broken.rule == Rule::kExpectAvailability &&
+             run.scenario.expect.availability.window) {
+    waited(level.window.from_ns, *run.scenario.expect.availability.window);
+  } else if (broken.rule == Rule::kExpectWriteOutage) {
+    waited(level.write_outage.time.from_ns, level.write_outage.time.length());
+  } else if (broken.rule == Rule::kExpectReadOutage) {
+    waited(level.read_outage.time.from_ns, level.read_outage.time.length());
   } else if (broken.rule == Rule::kExpectThroughput) {
     waited(level.throughput.window.from_ns, level.throughput.window.length());
   } else if (broken.rule == Rule::kExpectLag) {

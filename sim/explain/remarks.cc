@@ -42,6 +42,24 @@ void TellIdlePlan(const JudgedRun& run, Lines* lines) {
   }
 }
 
+// A design that needs every node surprises most readers of its timeline.
+void TellSinglePointOfFailure(const JudgedRun& run, Lines* lines) {
+  const auto stops_replica = [](const LedgerEntry& entry) {
+    return !entry.fault.optional && StopsNodes(entry.fault.kind) &&
+           entry.verdict() == FaultVerdict::kEffective &&
+           absl::c_count_if(entry.nodes, IsReplica) == 1;
+  };
+  if (absl::c_none_of(run.result.ledger.entries(), stops_replica)) return;
+  const System& system = SystemOf(run.scenario);
+  for (const bool reads : {true, false}) {
+    const settings::InputError why = system.WhyOneStops(run.scenario, reads);
+    if (why.ok()) continue;
+    Tell(LineSign::kNeutral,
+         reads ? "reads need every node" : "writes need every node",
+         absl::StrCat(why.message, "; ", why.help), lines);
+  }
+}
+
 void TellShortPreload(const JudgedRun& run, Lines* lines) {
   if (!run.scenario.workload.preload) return;
   const auto written = static_cast<std::uint64_t>(absl::c_count_if(
@@ -79,6 +97,7 @@ std::string RegressionRemark(const JudgedRun& run) {
 void AddRemarks(const JudgedRun& run, Lines* lines) {
   TellShortPreload(run, lines);
   TellIdlePlan(run, lines);
+  TellSinglePointOfFailure(run, lines);
   ExplainerOf(run.scenario).AddRemarks(run, lines);
   for (auto& [name, text] :
        SystemOf(run.scenario).Remarks(run.scenario, run.result)) {

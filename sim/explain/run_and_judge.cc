@@ -229,6 +229,13 @@ std::string DescribeBusyThread(const Scenario& scenario,
 
 }  // namespace
 
+RunRecord RecordOfNoRun(Slice why) {
+  RunRecord record;
+  record.verdict = RunVerdict::kInconclusive;
+  record.summary = absl::StrCat("cannot run: ", why);
+  return record;
+}
+
 RunRecord RunAndJudge(const OneRun& run) {
   RunOptions options;
   options.seed = run.seed;
@@ -252,22 +259,21 @@ RunRecord RunAndJudge(const OneRun& run) {
           {one.program, one.package, one.functions, std::move(one.reached)});
     }
   }
-  if (!result.ok()) {
-    // This is no finding, so it must never enter a baseline.
-    record.verdict = RunVerdict::kInconclusive;
-    record.summary = absl::StrCat("cannot run: ", result.status().message());
-    return record;
-  }
+  if (!result.ok()) return RecordOfNoRun(result.status().message());
   Count(*result, &record);
-  for (const FaultSpec& fault : run.scenario.faults.timeline) {
-    const LedgerEntry* entry = result->ledger.Find(fault.id);
-    if (entry != nullptr && !entry->fired) record.unfired.push_back(fault.id);
-  }
   record.sites = SitesOf(result->ledger);
   Verdict verdict = Judge(run.scenario, *result);
   const JudgedRun judged{run.scenario, *result, verdict};
   ListRules(*result, verdict, &record);
+  for (const std::size_t step : verdict.missed_steps) {
+    record.missed_steps.emplace_back(run.scenario.faults.timeline[step].id,
+                                     WhyMissed(judged, step));
+  }
   if (run.marks_over_all) {
+    verdict.missed_steps.clear();
+    std::erase_if(verdict.rules, [](const RuleResult& one) {
+      return one.rule == Rule::kStepsHappen;
+    });
     std::erase_if(verdict.violations, [](const Violation& v) {
       return v.result.rule == Rule::kExpectMarks;
     });

@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "sim/explain/explainer.h"
@@ -169,9 +170,9 @@ std::string AvailabilityText(const JudgedRun& run, bool held) {
   const reports::ServedStream& stream = streams.all()[level.stream];
   const std::string share = Percent(level.window.available);
   const std::string minimum = Percent(static_cast<std::uint32_t>(*spec.min));
-  const std::string when =
-      absl::StrCat(" in the worst ", ShortDuration(spec.window),
-                   JudgedText(spec.outside_faults, run.result, spec.window));
+  const std::string when = absl::StrCat(
+      spec.window ? " in the worst " + ShortDuration(*spec.window) : "",
+      JudgedText(spec.outside_faults, run.result, spec.window.value_or(0)));
   if (held) {
     return absl::StrCat(share, " of ", streams.NameOf(stream), when,
                         "   (minimum ", minimum, ")");
@@ -180,12 +181,32 @@ std::string AvailabilityText(const JudgedRun& run, bool held) {
       absl::StrCat("availability of ", streams.NameOf(stream), " was ", share,
                    when, ", below the minimum of ", minimum);
   const Nanos from = level.window.from_ns;
+  const reports::Interval outage = LongestOutage(
+      stream.service, spec.window ? reports::Interval{from, from + *spec.window}
+                                  : stream.service.asked());
   const Reason why =
       ExplainerOf(run.scenario)
-          .WhyUnserved(
-              run.scenario, run.result, streams, stream,
-              LongestOutage(stream.service, {from, from + spec.window}));
-  return absl::StrCat(text, "; worst at ", ShortDuration(from), ": ", why.text);
+          .WhyUnserved(run.scenario, run.result, streams, stream, outage);
+  return absl::StrCat(text, "; worst at ",
+                      ShortDuration(spec.window ? from : outage.from_ns), ": ",
+                      why.text);
+}
+
+std::string OutageLimitText(const JudgedRun& run, bool reads, bool held) {
+  const ServiceLevel& level = run.verdict.service_level;
+  const auto& [time, stream] = reads ? level.read_outage : level.write_outage;
+  const ExpectSpec& expect = run.scenario.expect;
+  const std::string limit =
+      ShortDuration(reads ? *expect.read_outage : *expect.write_outage);
+  if (held) {
+    return absl::StrCat("at most ", ShortDuration(time.length()), "   (limit ",
+                        limit, ")");
+  }
+  const Streams streams(run.result);
+  return absl::StrCat(ShortDuration(time.length()), " without ",
+                      streams.NameOf(streams.all()[stream]), ", starting at ",
+                      ShortDuration(time.from_ns), ", exceeds the limit of ",
+                      limit);
 }
 
 std::string ThroughputText(const JudgedRun& run, bool held) {
@@ -274,7 +295,9 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
   const ServiceLevel& level = run.verdict.service_level;
   const bool of_share = rule == Rule::kExpectAvailability;
   const bool outside_faults =
-      of_share                          ? expect.availability.outside_faults
+      rule == Rule::kExpectWriteOutage || rule == Rule::kExpectReadOutage
+          ? false
+      : of_share                        ? expect.availability.outside_faults
       : rule == Rule::kExpectThroughput ? expect.throughput.outside_faults
       : rule == Rule::kExpectLag        ? expect.lag.outside_faults
                                         : expect.latency.outside_faults;
@@ -282,9 +305,17 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
     case Unmeasured::kNothingAsked:
       return outside_faults ? "no request was made outside faults"
                             : "no request was made";
+    case Unmeasured::kOutageGoesOn:
+      return "the load ended during an outage, so its length is unknown; raise "
+             "run.length";
+    case Unmeasured::kClientsBlocked:
+      return "no read was tried while all clients waited for writes; use an "
+             "open-loop workload.pace";
     case Unmeasured::kNoWindow:
+      if (of_share && !expect.availability.window)
+        return "no request was made outside faults";
       return absl::StrCat("no window of ",
-                          ShortDuration(of_share ? expect.availability.window
+                          ShortDuration(of_share ? *expect.availability.window
                                                  : expect.throughput.window),
                           " with calls is free of faults; choose a shorter "
                           "window, or set outside_faults = false");
@@ -315,32 +346,43 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
 reports::VerdictLine ServiceLevelLine(const JudgedRun& run,
                                       const RuleResult& result) {
   if (result.rule == Rule::kFaultsAreSeen) {
-    return {LineSign::kWarning, "faults",
-            absl::StrCat("not checked: ",
-                         run.result.ledger.entries()[result.evidence].fault.id,
-                         " ended before the first call, at ",
-                         ShortDuration(run.verdict.service_level.first_call),
-                         "; schedule it later"),
-            "INCONCLUSIVE"};
+    const LedgerEntry& fault = run.result.ledger.entries()[result.evidence];
+    const reports::Interval& calls = run.verdict.service_level.calls;
+    return {
+        LineSign::kWarning, "faults",
+        fault.fired_at >= calls.to_ns
+            ? absl::StrCat("not checked: ", fault.fault.id,
+                           " began after the last call, at ",
+                           ShortDuration(calls.to_ns),
+                           "; schedule it earlier, or add operations")
+            : absl::StrCat("not checked: ", fault.fault.id,
+                           " ended before the first call, at ",
+                           ShortDuration(calls.from_ns), "; schedule it later"),
+        "INCONCLUSIVE"};
   }
-  std::string name(ShortName(result.rule));
+  std::string name = absl::StrReplaceAll(ShortName(result.rule), {{"-", " "}});
   if (result.status == RuleStatus::kUndecided) {
     return {LineSign::kWarning, std::move(name),
             "not checked: " + UnmeasuredText(run, result.rule), "INCONCLUSIVE"};
   }
   const bool held = result.status == RuleStatus::kHeld;
+  const bool of_reads = result.rule == Rule::kExpectReadOutage;
+  const bool outage = of_reads || result.rule == Rule::kExpectWriteOutage;
   std::string text =
-      result.rule == Rule::kExpectAvailability ? AvailabilityText(run, held)
-      : result.rule == Rule::kExpectThroughput ? ThroughputText(run, held)
-      : result.rule == Rule::kExpectLag        ? LagText(run)
-      : result.rule == Rule::kExpectSpace      ? SpaceText(run, held)
-                                               : LatencyText(run);
+      outage ? OutageLimitText(run, of_reads, held)
+      : result.rule == Rule::kExpectAvailability ? AvailabilityText(run, held)
+      : result.rule == Rule::kExpectThroughput   ? ThroughputText(run, held)
+      : result.rule == Rule::kExpectLag          ? LagText(run)
+      : result.rule == Rule::kExpectSpace        ? SpaceText(run, held)
+                                                 : LatencyText(run);
   if (held) return {LineSign::kHolds, std::move(name), std::move(text), ""};
   reports::VerdictLine line{LineSign::kViolated, name, std::move(text),
                             "EXPECTATION"};
   const bool upper_limit =
       result.rule == Rule::kExpectLag || result.rule == Rule::kExpectLatency;
-  line.outcome = name + (upper_limit ? " too high" : " too low");
+  line.outcome = name + (outage        ? " too long"
+                         : upper_limit ? " too high"
+                                       : " too low");
   return line;
 }
 

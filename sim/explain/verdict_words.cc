@@ -44,6 +44,11 @@ std::string IdleFaultsText(const Ledger& ledger) {
                       fired ? " had an effect" : " fired");
 }
 
+std::string MissedStepText(const JudgedRun& run, std::size_t step) {
+  return absl::StrCat("step \"", run.scenario.faults.timeline[step].id,
+                      "\" did not happen: ", WhyMissed(run, step));
+}
+
 VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
   switch (result.rule) {
     case Rule::kWithinLimits:
@@ -56,6 +61,8 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
                              " of real time (run.limits.wall)"));
     case Rule::kHasLoad:
       return Undecided("workload", "no client made a request during the load");
+    case Rule::kStepsHappen:
+      return Undecided("timeline", MissedStepText(run, result.evidence));
     case Rule::kFaultsAct:
       return Undecided("faults", IdleFaultsText(run.result.ledger));
     case Rule::kReadsEverything:
@@ -268,6 +275,38 @@ const reports::CheckResult* LossBehind(const Verdict& verdict,
     if (check.id == "lost-acks" && check.violations > 0) return &check;
   }
   return nullptr;
+}
+
+std::string WhyMissed(const JudgedRun& run, std::size_t step) {
+  const LedgerEntry* const entry =
+      run.result.ledger.Find(run.scenario.faults.timeline[step].id);
+  return entry == nullptr || entry->effect.masked.empty()
+             ? "its trigger never occurred"
+             : entry->effect.masked;
+}
+
+std::string ReasonOf(const JudgedRun& run, const ExpectationResult& result) {
+  if (absl::c_linear_search(run.scenario.source.dropped_expectations,
+                            result.key)) {
+    return "generated runs judge only guarantees";
+  }
+  if (result.key == "violation") {
+    return run.verdict.expected_seen ? "it occurred" : "it did not occur";
+  }
+  if (!result.decided_by) {
+    return result.status == ExpectationResult::kHeld ? ""
+           : run.verdict.recovery == Recovery::kNotTested
+               ? "the run ended early"
+               : "the run had nothing to check";
+  }
+  const RuleResult& rule = *result.decided_by;
+  if (IsOfCheck(rule) && rule.evidence < run.verdict.checks.size()) {
+    return run.verdict.checks[rule.evidence].summary;
+  }
+  if (const auto line = LineOf(run, rule)) return line->text;
+  return result.status == ExpectationResult::kHeld
+             ? ""
+             : "the run had nothing to check";
 }
 
 std::vector<VerdictLine> LinesOf(const JudgedRun& run) {

@@ -36,6 +36,13 @@ std::string WhyNotJudged(const Verdict& verdict);
 // What a run that passes did not get right; one sentence for each guarantee.
 std::vector<std::string> WaivedViolations(const JudgedRun& run);
 
+// Why the step with this index in the timeline did not happen.
+std::string WhyMissed(const JudgedRun& run, std::size_t step);
+
+// The measurement behind the result, or why there is none. Empty if the
+// expectation held, and there is nothing to add.
+std::string ReasonOf(const JudgedRun& run, const ExpectationResult& result);
+
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_VERDICT_WORDS_H_

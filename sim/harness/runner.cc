@@ -187,6 +187,7 @@ absl::Status Runner::Deploy() {
 
 void Runner::Look() {
   deployment_->Observe();
+  driver_->CheckCommands();
   if (!liveness_) return;
   if (on_look_) on_look_();
   liveness_->Look();

@@ -11,6 +11,8 @@ wringer_library(
     presets.cc
     regions.cc
     scenario.cc
+    source.cc
+    expect_spec.cc
     schema/codecs_file.cc
     schema/codecs_load.cc
     schema/codecs_target.cc
@@ -23,7 +25,6 @@ wringer_library(
     schema/schema_world.cc
     check/load_changes.cc check/target.cc
   HEADERS
-    expect_spec.h
     cluster_spec.h
     own_part.h
     fault_kind.h

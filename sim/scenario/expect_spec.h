@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/base/run_context.h"
+#include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/txn/isolation.h"
 #include "sim/scenario/values.h"
@@ -34,9 +35,9 @@ struct SessionGuarantees {
 
 // The share of operations that must be answered in every time window.
 struct AvailabilitySpec {
-  std::optional<Ppm> min;  // unset: not judged
-  Nanos window = 1 * kSecond;
-  bool outside_faults = true;  // windows that touch a fault do not count
+  std::optional<Ppm> min;       // unset: not judged
+  std::optional<Nanos> window;  // unset: the whole load
+  bool outside_faults = false;  // windows that touch a fault do not count
   bool operator==(const AvailabilitySpec&) const = default;
 };
 
@@ -45,7 +46,7 @@ struct LatencySpec {
   std::optional<Nanos> p50;
   std::optional<Nanos> p99;
   std::optional<Nanos> max;
-  bool outside_faults = true;
+  bool outside_faults = false;
   bool operator==(const LatencySpec&) const = default;
 };
 
@@ -53,7 +54,7 @@ struct LatencySpec {
 struct ThroughputSpec {
   std::optional<std::uint64_t> min;  // unset: not judged
   Nanos window = 1 * kSecond;
-  bool outside_faults = true;
+  bool outside_faults = false;
   bool operator==(const ThroughputSpec&) const = default;
 };
 
@@ -62,7 +63,7 @@ struct LagSpec {
   // In log entries, or in keys if the model has no log. Unset: not judged.
   std::optional<std::uint64_t> max;
   Nanos catch_up = 0;  // how long the lag may exceed `max` without a break
-  bool outside_faults = true;
+  bool outside_faults = false;
   bool operator==(const LagSpec&) const = default;
 };
 
@@ -85,7 +86,7 @@ struct ExpectSpec {
   std::optional<Nanos> staleness;
   // A violation that the run must produce, e.g. "safety/lost-ack".
   std::optional<std::string> violation;
-  // Violations that may come with `violation`; any other fails the run.
+  // Violations that may occur besides; any other fails the run.
   std::vector<std::string> also;
   std::optional<Nanos> converges;  // time limit from the start of settling
   // If true, the cluster must serve again after the faults. If false, it may
@@ -98,6 +99,9 @@ struct ExpectSpec {
   // Programs that may die of a signal such as SIGSEGV; "*" stands for all.
   std::vector<std::string> crashes;
   AvailabilitySpec availability;
+  // The longest time in which clients may wait without a successful response.
+  std::optional<Nanos> write_outage;
+  std::optional<Nanos> read_outage;
   LatencySpec latency;
   ThroughputSpec throughput;
   LagSpec lag;
@@ -105,6 +109,24 @@ struct ExpectSpec {
   std::vector<Mark> marks;       // each must be reached
   bool operator==(const ExpectSpec&) const = default;
 };
+
+// Which runs judge a key of [expect].
+enum class ExpectationClass : std::uint8_t {
+  kGuarantee,  // every run
+  kOutcome,    // runs that have only the written faults
+  kCoverage,   // it must hold in at least one run
+};
+
+// The class of a key. REQUIRES: [expect] of some system has it.
+ExpectationClass ClassOfExpectation(Slice key);
+
+// The keys of [expect] whose values differ from the defaults, in the order of
+// the reference.
+std::vector<Slice> StatedKeys(const ExpectSpec& expect);
+
+// The part of `expect` that holds under any faults. Its expected violation is
+// permitted, but no longer required.
+ExpectSpec GuaranteesOnly(const ExpectSpec& expect);
 
 // Describes the fixed bug that a scenario tests. If the bug's violation appears
 // again but the design allows it, the run passes with a warning.

@@ -105,6 +105,11 @@ constexpr const FaultKindInfo& InfoOf(FaultKind kind) {
 constexpr bool IsShardFault(FaultKind kind) {
   return InfoOf(kind).hits == FaultTargets::kShard;
 }
+// True for a command of an operator, which the cluster may refuse.
+constexpr bool IsCommand(FaultKind kind) {
+  return InfoOf(kind).breaks == FaultClass::kConfig;
+}
+
 // True if the fault may destroy or change stored data.
 constexpr bool DamagesDisk(FaultKind kind) {
   return InfoOf(kind).breaks == FaultClass::kDamage &&

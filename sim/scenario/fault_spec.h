@@ -167,6 +167,9 @@ struct FaultSpec {
   // the load ends.
   std::optional<Nanos> every;
   std::optional<std::uint32_t> times;
+  // False: a run in which the step does not happen is inconclusive, and a
+  // refused operator command is retried. Generated faults are optional.
+  bool optional = false;
 
   PartitionParams partition;
   LinkParams link;

@@ -19,6 +19,7 @@
 #include "sim/scenario/expect_spec.h"
 #include "sim/scenario/fault_spec.h"
 #include "sim/scenario/own_part.h"
+#include "sim/scenario/source.h"
 #include "sim/scenario/workload_spec.h"
 #include "sim/scenario/world_spec.h"
 
@@ -52,6 +53,13 @@ struct RunSpec {
   bool operator==(const RunSpec&) const = default;
 };
 
+// What `wringer fuzz` may do with the scenario. Other commands ignore it.
+struct FuzzSpec {
+  std::vector<std::string> vary;   // tables to vary even if they are written
+  std::vector<FaultKind> exclude;  // kinds of fault not to generate
+  bool operator==(const FuzzSpec&) const = default;
+};
+
 struct Scenario {
   // Not inline, because each of these functions compiles to kilobytes of code.
   Scenario();
@@ -79,11 +87,13 @@ struct Scenario {
   WorkloadSpec workload;
   FaultsSpec faults;
   ExpectSpec expect;
+  std::optional<FuzzSpec> fuzz;
   std::optional<RegressionSpec> regression;
   std::optional<MatrixSpec> matrix;
   std::optional<CapsuleSpec> capsule;
   std::optional<HostSpec> host;
   OwnPart own;  // the tables that the system adds
+  ScenarioSource source;
 
   bool operator==(const Scenario&) const = default;
 };

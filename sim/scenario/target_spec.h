@@ -16,6 +16,7 @@ enum class Role : std::uint8_t {
   kLeader,        // leader or primary with the highest term or epoch
   kOldLeader,     // the last leader that a fault hit, or else the former leader
   kFollowers,     // every replica except the leader
+  kFollower,      // one of them that is running, drawn
   kOthers,        // every replica that the fault does not name elsewhere
   kMinority,      // (n - 1) / 2 of the n replicas, drawn
   kAny,           // a random replica

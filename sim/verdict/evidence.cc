@@ -213,8 +213,10 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
   }
 }
 
-void MarkUntested(const ExpectSpec& expect, const RunResult& result,
-                  std::vector<CheckResult>* checks) {
+std::vector<Rule> MarkUntested(const ExpectSpec& expect,
+                               const RunResult& result,
+                               std::vector<CheckResult>* checks) {
+  std::vector<Rule> without_data;
   if (expect.isolation && result.history.transactions().empty()) {
     checks->push_back({.name = "isolation level",
                        .id = "transactions",
@@ -246,8 +248,10 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
       check.status = CheckStatus::kInconclusive;
       check.guaranteed = true;  // also if some lost writes are tolerated
       check.notes.insert(check.notes.begin(), check.summary);
+      without_data.push_back(*FindRule(RuleKind::kChecker, check.id));
     }
   }
+  return without_data;
 }
 
 }  // namespace wringer::sim

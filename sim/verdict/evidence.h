@@ -52,9 +52,11 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
 
 // Changes "holds" to "not checked" where a check had no evidence: nothing was
 // read during the load, or the cluster did not recover. If the scenario asks
-// for a check that did not take place, its result is "undecided".
-void MarkUntested(const ExpectSpec& expect, const RunResult& result,
-                  std::vector<reports::CheckResult>* checks);
+// for a check that did not take place, its result is "undecided". Returns the
+// rules of those checks.
+std::vector<Rule> MarkUntested(const ExpectSpec& expect,
+                               const RunResult& result,
+                               std::vector<reports::CheckResult>* checks);
 
 }  // namespace wringer::sim
 

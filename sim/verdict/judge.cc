@@ -10,6 +10,7 @@
 #include "sim/harness/system/named_nodes.h"
 #include "sim/harness/system/system.h"
 #include "sim/verdict/evidence.h"
+#include "sim/verdict/expectations.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/safety_rules.h"
 #include "sim/verdict/signature.h"
@@ -46,8 +47,12 @@ class Judgement {
     ListViolations();
     JudgeValidity(whole);
     for (const RuleResult& result : verdict_.rules) {
-      verdict_.inconclusive |=
-          result.status == RuleStatus::kUndecided && !result.waiver;
+      if (result.status != RuleStatus::kUndecided || result.waiver) continue;
+      // The user did not choose the load of a generated run.
+      const bool untested =
+          scenario_.source.generated &&
+          absl::c_linear_search(verdict_.without_data, result.rule);
+      (untested ? verdict_.untested : verdict_.inconclusive) = true;
     }
     if (whole) JudgeEvidence();
     if (expect_.violation) {
@@ -57,6 +62,7 @@ class Judgement {
     absl::c_stable_partition(verdict_.violations,
                              [](const Violation& v) { return !v.waived; });
     Sign(scenario_, result_, &verdict_);
+    verdict_.expectations = ResultsOfExpectations(scenario_, verdict_);
     return std::move(verdict_);
   }
 
@@ -160,6 +166,7 @@ class Judgement {
     if (!whole && !verdict_.stopped) Undecided(Rule::kWithinLimits);
     if (!whole) return;
     if (!result_.liveness.start_failure.empty()) return;
+    JudgeSteps();
     JudgeFaults();
     JudgeFinalReads();
     // A scenario that expects a violation fails if that does not appear.
@@ -181,15 +188,31 @@ class Judgement {
     }
   }
 
-  // At least one fault must be effective. It is enough that one fired if faults
-  // are random (they may find no target), or if a violation is expected.
+  // A violation, even an expected one, says more than a missed step.
+  void JudgeSteps() {
+    if (expect_.violation) return;
+    const std::vector<FaultSpec>& timeline = scenario_.faults.timeline;
+    for (std::size_t i = 0; i < timeline.size(); ++i) {
+      if (timeline[i].optional ||
+          absl::c_any_of(
+              result_.ledger.EntriesOf(timeline[i].id),
+              [](const LedgerEntry* one) { return one->happened(); })) {
+        continue;
+      }
+      verdict_.missed_steps.push_back(i);
+      verdict_.rules.push_back(
+          {Rule::kStepsHappen, RuleStatus::kUntested, {}, i});
+    }
+  }
+
+  // At least one fault must be effective. It is enough that one fired if a
+  // violation is expected.
   void JudgeFaults() {
     const auto& entries = result_.ledger.entries();
-    const bool may_miss = scenario_.faults.random || expect_.violation;
-    const auto counts = [may_miss](const LedgerEntry& entry) {
+    const auto counts = [this](const LedgerEntry& entry) {
       return entry.fault.kind != FaultKind::kHeal &&
              (entry.verdict() == FaultVerdict::kEffective ||
-              (entry.fired && may_miss));
+              (entry.fired && expect_.violation));
     };
     if ((!entries.empty() || scenario_.faults.random) &&
         absl::c_none_of(entries, counts)) {

@@ -233,7 +233,7 @@ class SafetyRules {
     NoteUnsettled();
     if (verdict_.stopped) return;
     JudgeRefusing(scenario_.expect, result_, &checks);
-    MarkUntested(scenario_.expect, result_, &checks);
+    verdict_.without_data = MarkUntested(scenario_.expect, result_, &checks);
   }
 
   // Says why replicas may differ although the design guarantees convergence.

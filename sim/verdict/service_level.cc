@@ -38,6 +38,26 @@ struct Worst {
   const reports::ServedStream* stream = nullptr;
 };
 
+// The availability over all the time between the faults.
+std::optional<reports::Service::Window> OverTimesWithout(
+    const reports::Service& service,
+    const std::vector<reports::Interval>& faults) {
+  const reports::Interval& load = service.asked();
+  unsigned __int128 served = 0;
+  std::uint64_t judged = 0;
+  for (reports::Interval time : TimesWithout(faults, load.to_ns)) {
+    time.from_ns = std::max(time.from_ns, load.from_ns);
+    if (time.length() <= 0) continue;
+    const auto share = service.Available(time, /*by_client=*/false);
+    if (!share) continue;
+    served +=
+        static_cast<unsigned __int128>(*share) * std::uint64_t(time.length());
+    judged += std::uint64_t(time.length());
+  }
+  if (judged == 0) return std::nullopt;
+  return reports::Service::Window{load.from_ns, std::uint32_t(served / judged)};
+}
+
 Worst WorstOf(const Streams& streams, const AvailabilitySpec& spec,
               const RunResult& result) {
   const auto without = spec.outside_faults ? reports::FaultTimes(result.history)
@@ -46,7 +66,10 @@ Worst WorstOf(const Streams& streams, const AvailabilitySpec& spec,
   const bool by_client = !spec.outside_faults;
   Worst worst;
   for (const reports::ServedStream& stream : streams.all()) {
-    const auto window = stream.service.Worst(spec.window, without, by_client);
+    const auto window = !spec.window && spec.outside_faults
+                            ? OverTimesWithout(stream.service, without)
+                            : stream.service.Worst(spec.window.value_or(kNever),
+                                                   without, by_client);
     if (!window) continue;
     if (worst.stream != nullptr &&
         window->available >= worst.window.available) {
@@ -69,6 +92,63 @@ void JudgeAvailability(const AvailabilitySpec& spec, const RunResult& result,
       std::size_t(worst.stream - streams.all().data());
   Add(Rule::kExpectAvailability,
       worst.window.available >= static_cast<std::uint32_t>(*spec.min), verdict);
+}
+
+// The longest part of `time` in which no call of the stream succeeded.
+Nanos LongestSilence(const RunResult& result, const Streams& streams,
+                     const reports::ServedStream& stream,
+                     const reports::Interval& time) {
+  std::vector<Nanos> answers = {time.from_ns, time.to_ns};
+  for (const StreamCall& call : CallsOf(result, streams, stream)) {
+    if (!call.ok) continue;
+    answers.push_back(std::clamp(call.time.to_ns, time.from_ns, time.to_ns));
+  }
+  absl::c_sort(answers);
+  Nanos longest = 0;
+  for (std::size_t i = 1; i < answers.size(); ++i) {
+    longest = std::max(longest, answers[i] - answers[i - 1]);
+  }
+  return longest;
+}
+
+// True if the clients of `reads` were all waiting for writes for longer than
+// `limit`. Whether reads were available then is unknown.
+bool WritesBlockReads(const RunResult& result, const Streams& streams,
+                      const reports::ServedStream& reads, Nanos limit) {
+  return absl::c_any_of(
+      streams.all(), [&](const reports::ServedStream& writes) {
+        return !writes.reads &&
+               absl::c_any_of(
+                   writes.service.outages(), [&](const auto& outage) {
+                     return outage.length() > limit &&
+                            LongestSilence(result, streams, reads, outage) >
+                                limit;
+                   });
+      });
+}
+
+void JudgeOutage(bool reads, Nanos limit, const RunResult& result,
+                 const Streams& streams, Verdict* verdict) {
+  const Rule rule = reads ? Rule::kExpectReadOutage : Rule::kExpectWriteOutage;
+  ServiceLevel& level = verdict->service_level;
+  ServiceLevel::Outage& longest =
+      reads ? level.read_outage : level.write_outage;
+  std::optional<Unmeasured> unmeasured = Unmeasured::kNothingAsked;
+  for (std::size_t i = 0; i < streams.all().size(); ++i) {
+    const reports::ServedStream& stream = streams.all()[i];
+    if (stream.reads != reads) continue;
+    if (unmeasured == Unmeasured::kNothingAsked) unmeasured.reset();
+    const reports::Interval& wait = stream.service.longest_wait();
+    if (wait.length() >= longest.time.length()) longest = {wait, i};
+    if (OutageUntil(stream.service, streams.end())) {
+      unmeasured = Unmeasured::kOutageGoesOn;
+    } else if (reads && WritesBlockReads(result, streams, stream, limit)) {
+      unmeasured = Unmeasured::kClientsBlocked;
+    }
+  }
+  if (longest.time.length() > limit) return Add(rule, false, verdict);
+  if (unmeasured) return AddUnmeasured(rule, *unmeasured, verdict);
+  Add(rule, true, verdict);
 }
 
 // The times of the calls of the load, by client. They end with the load at the
@@ -231,31 +311,36 @@ Nanos EndOfFullLoad(const WorkloadSpec& workload, const RunResult& result,
   return usual ? first : end;
 }
 
-// Clients start when the cluster is ready, so they do not see an earlier
-// outage. If a fault ended before the first call, and an expectation also
-// covers the times of faults, this makes the run inconclusive.
-void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
-                      Verdict* verdict) {
+// Clients start when the cluster is ready, and may run out of operations. They
+// do not see an outage before or after that. So a fault there makes the run
+// inconclusive, if an expectation covers the times of faults.
+void JudgeUnseenFaults(const Scenario& scenario, const RunResult& result,
+                       Verdict* verdict) {
+  const ExpectSpec& expect = scenario.expect;
   const LatencySpec& latency = expect.latency;
   const bool matters =
+      expect.write_outage || expect.read_outage ||
       (expect.availability.min && !expect.availability.outside_faults) ||
       (expect.throughput.min && !expect.throughput.outside_faults) ||
       ((latency.p50 || latency.p99 || latency.max) && !latency.outside_faults);
   if (!matters) return;
   const Nanos start = TimeOfCalls(result).from_ns;
+  const Nanos end = EndOfCalls(scenario.workload, result);
   const std::vector<LedgerEntry>& faults = result.ledger.entries();
-  const auto early = absl::c_find_if(faults, [start](const LedgerEntry& entry) {
+  const auto unseen = absl::c_find_if(faults, [&](const LedgerEntry& entry) {
     // A fault that is short compared with `start` did not delay the clients.
-    return entry.verdict() == FaultVerdict::kEffective &&
-           entry.ended_at <= start &&
-           4 * (entry.ended_at - entry.fired_at) > start;
+    const bool early = entry.ended_at <= start &&
+                       4 * (entry.ended_at - entry.fired_at) > start;
+    const bool late =
+        entry.fired_at >= end && entry.fired_at < result.load_ended;
+    return entry.verdict() == FaultVerdict::kEffective && (early || late);
   });
-  if (early == faults.end()) return;
-  verdict->service_level.first_call = start;
+  if (unseen == faults.end()) return;
+  verdict->service_level.calls = {start, end};
   verdict->rules.push_back({Rule::kFaultsAreSeen,
                             RuleStatus::kUndecided,
                             {},
-                            std::size_t(early - faults.begin())});
+                            std::size_t(unseen - faults.begin())});
 }
 
 void JudgeThroughput(const Scenario& scenario, const RunResult& result,
@@ -401,11 +486,18 @@ void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
   const ExpectSpec& expect = scenario.expect;
   const std::vector<reports::Interval> faults =
       reports::FaultTimes(result.history);
-  JudgeEarlyFaults(expect, result, verdict);
-  if (expect.availability.min || expect.throughput.min) {
+  JudgeUnseenFaults(scenario, result, verdict);
+  if (expect.availability.min || expect.throughput.min || expect.write_outage ||
+      expect.read_outage) {
     const Streams streams(result);
     if (expect.availability.min)
       JudgeAvailability(expect.availability, result, streams, verdict);
+    if (expect.write_outage)
+      JudgeOutage(/*reads=*/false, *expect.write_outage, result, streams,
+                  verdict);
+    if (expect.read_outage)
+      JudgeOutage(/*reads=*/true, *expect.read_outage, result, streams,
+                  verdict);
     if (expect.throughput.min)
       JudgeThroughput(scenario, result, streams, faults, verdict);
   }

@@ -26,6 +26,8 @@ enum class Unmeasured : std::uint8_t {
   kMostlyWaiting,   // clients mostly waited for such calls
   kNoLongTime,      // no judged time is longer than lag.catch_up
   kNothingWritten,
+  kOutageGoesOn,    // the load ended during an outage
+  kClientsBlocked,  // no read was tried, because the clients waited for writes
   kInterrupted,  // a replica catches up in time only because faults divide it
 };
 
@@ -33,7 +35,13 @@ enum class Unmeasured : std::uint8_t {
 // per million.
 struct ServiceLevel {
   std::map<Rule, Unmeasured> unmeasured;
-  Nanos first_call = 0;  // for Rule::kFaultsAreSeen
+  reports::Interval calls;  // from the first to the last; for kFaultsAreSeen
+
+  // The longest wait of any stream of writes, and of reads.
+  struct Outage {
+    reports::Interval time;
+    std::size_t stream = 0;  // an index into Streams::all()
+  } write_outage, read_outage;
 
   // The worst window, and its stream as an index into Streams::all().
   reports::Service::Window window;
@@ -81,6 +89,9 @@ std::vector<reports::Interval> TimesWithout(
 //                 of its reads. It also serves reads for at least this share
 //                 of the time. The same holds for writes. See
 //                 reports/stats/availability.h.
+//   write-outage  No wait for a successful write is longer than the limit. The
+//   read-outage   same for reads. An outage that only the end of the load ends
+//                 has no known length, so it cannot pass.
 //   throughput    Every window has at least `min` operations per second.
 //                 The time of planned pauses of the load does not count.
 //   lag           A replica may be more than `max` log entries behind (keys,
@@ -91,8 +102,8 @@ std::vector<reports::Interval> TimesWithout(
 //                 `p99`, and all take at most `max`. Operations that fail can
 //                 only raise these figures.
 //
-// By default, all checks except "space" skip the windows, times and operations
-// that overlap an effective fault. If nothing is left to measure, the run is
+// With `outside_faults`, a check skips the windows, times and operations that
+// overlap an effective fault. If nothing is left to measure, the run is
 // inconclusive: it does not pass, but this is no violation.
 void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
                        Verdict* verdict);

@@ -35,9 +35,10 @@ struct RuleResult {
   RuleStatus status = RuleStatus::kHeld;
   std::optional<Waiver> waiver{};  // why it need not hold
   // An index into the list that has the rule's evidence: Verdict::checks,
-  // ExpectSpec::marks, or the findings, defects, halts, mutants, ledger,
-  // outages, unanswered requests, unready nodes or unfinished work of the
-  // RunResult. It may be kNoEvidence unless the rule is violated or undecided.
+  // ExpectSpec::marks, the timeline, or the findings, defects, halts, mutants,
+  // ledger, outages, unanswered requests, unready nodes or unfinished work of
+  // the RunResult. It may be kNoEvidence unless the rule is violated or
+  // undecided.
   std::size_t evidence = 0;
 
   // True if a violation would have failed the run.
@@ -57,6 +58,15 @@ struct Violation {
   bool waived = false;
 };
 
+// What became of one key of [expect].
+struct ExpectationResult {
+  enum Status : std::uint8_t { kHeld, kViolated, kUnjudged };
+  Slice key;  // in [expect]
+  Status status = kHeld;
+  // The result that decides the status; unset if no rule applied to the run.
+  std::optional<RuleResult> decided_by{};
+};
+
 // The result of the liveness phase.
 enum class Recovery : std::uint8_t {
   kNotTested,  // the run ended before it
@@ -74,6 +84,8 @@ struct Verdict {
   // The violation that explains the others comes first, waived ones come last.
   std::vector<Violation> violations;
   Recovery recovery = Recovery::kNotTested;
+  // One for each key that the scenario has written in [expect].
+  std::vector<ExpectationResult> expectations;
 
   // ---- evidence that is not in the RunResult ----
   std::vector<reports::CheckResult> checks;
@@ -93,10 +105,16 @@ struct Verdict {
 
   bool inconclusive = false;
   // True if the run tested nothing: no planned fault had an effect, a planted
-  // bug was not reached, or no check had anything to check. (With random faults
-  // or expect.violation, it is enough that a fault fired.) A single run is then
-  // inconclusive; a sweep may still pass because of its other runs.
+  // bug was not reached, no check had anything to check, or a generated run had
+  // no data for a written guarantee. (With expect.violation, it is enough that
+  // a fault fired.) A single run is then inconclusive; a sweep may still pass
+  // because of its other runs.
   bool untested = false;
+  // The required steps that did not happen, as indexes into the timeline. As
+  // above, a sweep needs only one run in which a step happens.
+  std::vector<std::size_t> missed_steps;
+  // The checks that [expect] asks for, but that had no data to verify.
+  std::vector<Rule> without_data;
   // The run was told to stop early. Only violations up to that time are judged;
   // expectations about the end of the run are not.
   bool stopped = false;
@@ -117,7 +135,8 @@ struct Verdict {
   bool passed() const;
   // Neither passed nor failed.
   bool undecided() const {
-    return failing() == nullptr && (inconclusive || untested);
+    return failing() == nullptr &&
+           (inconclusive || untested || !missed_steps.empty());
   }
   // The first violation's class and name; empty if none.
   std::string id() const { return violations.empty() ? "" : violations[0].id; }

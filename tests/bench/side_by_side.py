@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares the CPU time of several builds of wringer for one command.
 
-  side_by_side.py OLD NEW -- sweep --swarm --seeds 1..1000 -j 1
+  side_by_side.py OLD NEW -- fuzz --seeds 1..1000 -j 1
 
 All builds run at the same time on one processor. So they are slowed equally if
 the speed of the machine changes. Use only the ratios: the builds share the

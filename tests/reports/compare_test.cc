@@ -91,7 +91,7 @@ TEST(Needs, AreReadWithUnitsAndRefusedWithAReason) {
   Need need;
   EXPECT_EQ(ParseNeed("write_p99 < 5.5ms", &need), "");
   EXPECT_EQ(need.value, 5'500'000);
-  EXPECT_EQ(ParseNeed("can_write>=99.9%", &need), "");
+  EXPECT_EQ(ParseNeed("write_availability>=99.9%", &need), "");
   EXPECT_EQ(need.value, 999'000);
   EXPECT_EQ(ParseNeed("linearizable", &need), "");
   EXPECT_TRUE(need.is_guarantee);

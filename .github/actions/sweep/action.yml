@@ -9,8 +9,11 @@ inputs:
   duration:
     description: Wall-clock time budget of the sweep
     default: 3min
+  command:
+    description: "`sweep` runs the scenarios as they are written, and `fuzz` adds generated faults"
+    default: sweep
   arguments:
-    description: Additional flags for `wringer sweep`
+    description: Additional flags for that command
     default: ""
   program:
     description: Path of your own binary that is built with the Wringer library. If empty, the Wringer release is downloaded
@@ -60,13 +63,14 @@ runs:
       shell: bash
       env:
         PROGRAM: ${{ inputs.program }}
+        COMMAND: ${{ inputs.command }}
         SCENARIOS: ${{ inputs.scenarios }}
         DURATION: ${{ inputs.duration }}
         ARGUMENTS: ${{ inputs.arguments }}
         WRINGER_BRANCH: ${{ github.ref_name }}
         WRINGER_MAIN_BRANCH: ${{ github.event.repository.default_branch }}
       run: |
-        read -ra words <<< "$SCENARIOS $ARGUMENTS"
+        read -ra words <<< "$COMMAND $SCENARIOS $ARGUMENTS"
         WRINGER=${PROGRAM:-$RUNNER_TEMP/wringer/bin/wringer} \
           "$GITHUB_ACTION_PATH/../../../scripts/ci/wringer-ci" "${words[@]}" --for "$DURATION" --github
 

@@ -12,6 +12,7 @@
 #include "engine/settings/codecs.h"
 #include "engine/settings/parse_toml.h"
 #include "engine/settings/passwords.h"
+#include "engine/settings/renamed_keys.h"
 
 namespace wringer::daemon {
 namespace {
@@ -264,6 +265,7 @@ absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file) {
   if (auto error = settings::ParseToml(text, 0, &document)) {
     log.Error(error->span, std::move(error->message), std::move(error->help));
   } else {
+    settings::RenameKeys(&document, &log);
     settings::Bind(NodeTable(), document, file, &log);
   }
   const bool malformed = log.has_errors();

@@ -33,7 +33,7 @@ using reports::Measure;
 // five fault fields, four flags, the lengths of the first two texts,
 // guarantees and measures.
 constexpr std::size_t kNumbers =
-    13 + reports::kGuaranteeCount + reports::kMeasureCount;
+    14 + reports::kGuaranteeCount + reports::kMeasureCount;
 
 GuaranteeState StateOf(reports::CheckStatus status) {
   switch (status) {
@@ -224,6 +224,10 @@ void FillVerdicts(const Scenario& scenario, const RunResult& result,
   const Verdict by_design = Judge(plain, result);
   run->defect = DefectOf({plain, result, by_design});
   run->dead = WhyNotRecovered({plain, result, by_design});
+  for (const std::size_t step : by_design.missed_steps) {
+    absl::StrAppend(&run->missed_steps, run->missed_steps.empty() ? "" : ",",
+                    scenario.faults.timeline[step].id);
+  }
   const Scenario needs = WithNeedsOnly(scenario);
   if (needs.expect == plain.expect) return;
   NoteUnmet({needs, result, Judge(needs, result)}, run);
@@ -357,19 +361,20 @@ ComparedRun MeasureDesign(const Scenario& scenario, std::uint64_t seed,
 }
 
 std::string EncodeComparedRun(const ComparedRun& run) {
-  std::string text =
-      absl::StrCat(run.seed, " ", run.digest, " ", run.faults_planned, " ",
-                   run.faults_effective, " ", run.faults_hash, " ",
-                   run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0,
-                   " ", run.reads_blocked ? 1 : 0, " ", run.unmeasured ? 1 : 0,
-                   " ", run.dead.size(), " ", run.unmet.size(), " ",
-                   run.kinds_fired, " ", run.kinds_at_leader);
+  std::string text = absl::StrCat(
+      run.seed, " ", run.digest, " ", run.faults_planned, " ",
+      run.faults_effective, " ", run.faults_hash, " ",
+      run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0, " ",
+      run.reads_blocked ? 1 : 0, " ", run.unmeasured ? 1 : 0, " ",
+      run.dead.size(), " ", run.unmet.size(), " ", run.kinds_fired, " ",
+      run.kinds_at_leader, " ", run.missed_steps.size());
   for (const GuaranteeState state : run.guarantees) {
     absl::StrAppend(&text, " ", static_cast<int>(state));
   }
   for (const std::int64_t value : run.values)
     absl::StrAppend(&text, " ", value);
-  return absl::StrCat(text, " ", run.dead, run.unmet, run.defect);
+  return absl::StrCat(text, " ", run.missed_steps, run.dead, run.unmet,
+                      run.defect);
 }
 
 absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
@@ -385,13 +390,21 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   std::uint64_t unmeasured = 0;
   std::uint64_t dead_bytes = 0;
   std::uint64_t unmet_bytes = 0;
-  std::uint64_t* const head[] = {&run.seed,           &run.digest,
-                                 &run.faults_planned, &run.faults_effective,
-                                 &run.faults_hash,    &client_decides,
-                                 &ends_in_outage,     &reads_blocked,
-                                 &unmeasured,         &dead_bytes,
-                                 &unmet_bytes,        &run.kinds_fired,
-                                 &run.kinds_at_leader};
+  std::uint64_t steps_bytes = 0;
+  std::uint64_t* const head[] = {&run.seed,
+                                 &run.digest,
+                                 &run.faults_planned,
+                                 &run.faults_effective,
+                                 &run.faults_hash,
+                                 &client_decides,
+                                 &ends_in_outage,
+                                 &reads_blocked,
+                                 &unmeasured,
+                                 &dead_bytes,
+                                 &unmet_bytes,
+                                 &run.kinds_fired,
+                                 &run.kinds_at_leader,
+                                 &steps_bytes};
   std::size_t at = 0;
   for (std::uint64_t* number : head) {
     if (!absl::SimpleAtoi(words[at++], number)) return damaged;
@@ -407,7 +420,9 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   for (std::int64_t& value : run.values) {
     if (!absl::SimpleAtoi(words[at++], &value)) return damaged;
   }
-  const std::string& texts = words[at];
+  if (steps_bytes > words[at].size()) return damaged;
+  run.missed_steps = words[at].substr(0, steps_bytes);
+  const std::string texts = words[at].substr(steps_bytes);
   if (dead_bytes > texts.size() || unmet_bytes > texts.size() - dead_bytes ||
       client_decides > 1 || ends_in_outage > 1 || reads_blocked > 1 ||
       unmeasured > 1)

@@ -139,7 +139,7 @@ std::string NotTried(std::uint64_t kinds_fired) {
 }
 
 bool IsLoad(Slice key) {
-  // These keys belong to the design. workload.through is not among them: it
+  // These keys belong to the design. workload.protocol is not among them: it
   // changes the load, because Redis clients send several requests at once.
   for (const char* design :
        {"workload.levels.", "workload.route", "workload.timeout",

@@ -4,10 +4,12 @@ wringer_library(
     build_id.cc
     drawn_run.cc
     files.cc
+    generated_run.cc
     host.cc
     sweep_outcome.cc
   HEADERS
     options.h
   DEPS
     sim_campaign
+    sim_nemesis
     sim_report)

@@ -11,9 +11,8 @@ namespace wringer::sim {
 
 // For commands that can draw their scenario from the seed.
 struct SwarmFlags {
-  bool on = false;        // --swarm
+  bool on = false;        // `fuzz`, or the older --swarm
   bool beyond = false;    // --beyond: also more faults than the design survives
-  std::string model;      // --replication: draw only this replication model
   std::string feature{};  // --feature: give all runs to this feature
   bool operator==(const SwarmFlags&) const = default;
 };

@@ -20,6 +20,20 @@ bool Possible(const SeedPlan& plan, Slice mark) {
   });
 }
 
+// With fuzzing, a file has generated runs, and one run as it is written.
+std::vector<const ScenarioTally*> TalliesOf(const std::string& file,
+                                            const SeedPlan& plan,
+                                            const Tally& tally) {
+  std::vector<const ScenarioTally*> all;
+  for (const PlannedScenario& planned : plan.scenarios()) {
+    const auto ran = tally.scenarios.find(planned.path);
+    if (planned.file() == file && ran != tally.scenarios.end()) {
+      all.push_back(&ran->second);
+    }
+  }
+  return all;
+}
+
 }  // namespace
 
 std::size_t SweepOutcome::Count(KindStatus status) const {
@@ -40,10 +54,10 @@ std::size_t SweepOutcome::Blamed() const {
   return baseline_asked ? fresh : fresh + Count(KindStatus::kOngoing);
 }
 
-bool SweepOutcome::SettingNeverHeld() const {
-  return absl::c_any_of(changed_settings, [this](const auto& changed) {
-    return changed.second == sampled;
-  });
+bool SweepOutcome::HasCoverageGap() const {
+  return !without_effect.empty() || !marks_missed.empty() ||
+         absl::c_any_of(steps,
+                        [](const auto& step) { return step.happened == 0; });
 }
 
 ExitCode SweepOutcome::exit_code() const {
@@ -51,11 +65,11 @@ ExitCode SweepOutcome::exit_code() const {
   if (!unstable.empty()) return kNotDeterministic;
   if (Blamed() > 0) return kFinding;
   if (!lost.empty() || !missing.empty()) return kToolFailed;
-  if (SelfTestFailed()) return kSelfTestFailed;
+  if (HasCoverageGap()) return kInconclusive;
   // A sweep with unfinished work is not a success.
   if (NeverRan() > 0 || tally->inconclusive > 0) return kInconclusive;
   if (!untested.empty() || !unreached.empty()) return kInconclusive;
-  if (unfinished || SettingNeverHeld()) return kInconclusive;
+  if (unfinished) return kInconclusive;
   const auto tested = [this](Rule rule) {
     return tally->checks.contains(std::string(Info(rule).id));
   };
@@ -76,11 +90,38 @@ std::vector<std::string> MarksMissed(const SeedPlan& plan, const Tally& tally) {
     if (ran->second.inconclusive == ran->second.runs) continue;
     for (const Mark mark : planned.scenario.expect.marks) {
       const std::string name(Info(mark).name);
-      if (ran->second.marks.count(name) > 0) continue;
+      const auto reached = [&](const ScenarioTally* one) {
+        return one->marks.contains(name);
+      };
+      if (absl::c_any_of(TalliesOf(planned.path, plan, tally), reached))
+        continue;
       missed.push_back(absl::StrCat(planned.path, ": ", name));
     }
   }
   return missed;
+}
+
+std::vector<StepCoverage> StepsMissed(const SeedPlan& plan,
+                                      const Tally& tally) {
+  std::vector<StepCoverage> steps;
+  for (const PlannedScenario& planned : plan.scenarios()) {
+    // A single run with a missed step is inconclusive by itself.
+    if (planned.pinned) continue;
+    const auto tallies = TalliesOf(planned.path, plan, tally);
+    for (const FaultSpec& fault : planned.scenario.faults.timeline) {
+      StepCoverage step{.file = planned.path, .id = fault.id, .reason = ""};
+      for (const ScenarioTally* one : tallies) {
+        step.runs += one->runs;
+        step.happened += one->runs;
+        const auto missed = one->missed_steps.find(fault.id);
+        if (missed == one->missed_steps.end()) continue;
+        step.happened -= missed->second.runs;
+        step.reason = missed->second.reason;
+      }
+      if (step.happened < step.runs) steps.push_back(std::move(step));
+    }
+  }
+  return steps;
 }
 
 std::vector<std::string> MarksNotReached(const SeedPlan& plan,

@@ -17,6 +17,15 @@
 
 namespace wringer::sim {
 
+// A required step of a timeline that some runs missed.
+struct StepCoverage {
+  std::string file;
+  std::string id;
+  std::uint64_t happened = 0;
+  std::uint64_t runs = 0;
+  std::string reason;  // why one run missed it
+};
+
 struct SweepOutcome {
   const SeedPlan* plan = nullptr;
   const Tally* tally = nullptr;
@@ -29,6 +38,7 @@ struct SweepOutcome {
   std::int64_t real_ns = 0;  // elapsed real time of this process
   int workers = 1;
   bool interrupted = false;
+  bool generated = false;  // the runs are those of `fuzz`
   // This process only collected results, and planned runs are missing. Always
   // false if the sweep began with --for or --runs.
   bool unfinished = false;
@@ -57,34 +67,25 @@ struct SweepOutcome {
   std::vector<std::string> without_effect;
   // Marks expected by scenarios and never reached.
   std::vector<std::string> marks_missed;
-  // Timeline faults that fired in no run.
-  std::vector<std::string> never_fired;
+  std::vector<StepCoverage> steps;
 
   // Scenarios in which every run tested nothing (Verdict::untested).
   std::vector<std::string> untested;
   // Planted bugs that no run of their scenario executed: "PATH: name".
   std::vector<std::string> unreached;
-  // The swarm changes a --set value that does not fit the drawn design. For
-  // each such setting: in how many of the first `sampled` runs this happened.
-  std::map<std::string, std::uint64_t> changed_settings;
-  std::uint64_t sampled = 0;
 
   std::size_t Count(KindStatus status) const;
   // The number of planned scenarios that did not run at all.
   std::size_t NeverRan() const;
   // The number of kinds that make the sweep fail.
   std::size_t Blamed() const;
-  // True if the swarm changed one of the settings in every sampled run.
-  bool SettingNeverHeld() const;
-  bool SelfTestFailed() const {
-    return !without_effect.empty() || !marks_missed.empty() ||
-           !never_fired.empty();
-  }
+  // True if a kind of fault, a mark or a step counted in no run.
+  bool HasCoverageGap() const;
   ExitCode exit_code() const;
 };
 
-// The sweep fails if a kind of fault never had an effect, and was idle at least
-// this often. Masked faults do not count.
+// The sweep is inconclusive if a kind of fault never had an effect, and was
+// idle at least this often. Masked faults do not count.
 inline constexpr std::uint64_t kFiredOften = 20;
 // The swarm may put dozens of faults on one idle link in a single run.
 inline constexpr std::uint64_t kDrawnOften = 200;
@@ -93,6 +94,9 @@ inline constexpr std::uint64_t kDrawnOften = 200;
 // "PATH: mark". Ignores scenarios that have a fixed seed, did not run, or had
 // only inconclusive runs.
 std::vector<std::string> MarksMissed(const SeedPlan& plan, const Tally& tally);
+// The steps that some runs missed, in the order of the plan.
+std::vector<StepCoverage> StepsMissed(const SeedPlan& plan, const Tally& tally);
+
 // Returns the marks that no run reached. Ignores the marks of replication
 // models that the plan does not use. Sets `*possible` to the number of marks
 // that are not ignored.

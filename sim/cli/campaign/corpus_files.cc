@@ -82,12 +82,11 @@ std::optional<SeedSource> LoadSource(const CorpusSeed& seed) {
   return source;
 }
 
-sim::Scenario Drawn(const Corpus& corpus, const PlannedScenario& planned,
-                    std::uint64_t seed,
-                    decltype(&sim::ScenarioOfSeed) draw = sim::ScenarioOfSeed) {
+sim::ParseResult Drawn(const Corpus& corpus, const PlannedScenario& planned,
+                       std::uint64_t seed) {
   const auto at = corpus.sources.find(planned.path);
-  if (at == corpus.sources.end()) return planned.scenario;
-  return draw(at->second.swarm, planned.scenario, at->second.settings, seed);
+  if (at == corpus.sources.end()) return {planned.scenario, {}};
+  return sim::ScenarioOfSeed(at->second.swarm, planned.scenario, seed);
 }
 
 bool LoadSeeds(const std::string& path, Corpus* corpus) {
@@ -142,8 +141,7 @@ absl::StatusOr<CorpusRuns> RunCorpus(const Corpus& corpus, bool seeds_only) {
   sim::CampaignOptions limits;
   for (const PlannedScenario& planned : scenarios) {
     limits.pool.job_real_ns = std::max<std::int64_t>(
-        limits.pool.job_real_ns,
-        Drawn(corpus, planned, 0, sim::UnprobedScenarioOfSeed).run.limits.wall);
+        limits.pool.job_real_ns, planned.scenario.run.limits.wall);
   }
   const sim::SeedPlan plan(std::move(scenarios), 0, std::nullopt,
                            std::move(extra));
@@ -152,7 +150,9 @@ absl::StatusOr<CorpusRuns> RunCorpus(const Corpus& corpus, bool seeds_only) {
   sim::Campaign campaign(
       limits, &plan, nullptr,
       [&](const PlannedScenario& s, std::uint64_t seed) {
-        return sim::RunAndJudge({Drawn(corpus, s, seed), seed, ""});
+        const sim::ParseResult run = Drawn(corpus, s, seed);
+        return run.ok() ? sim::RunAndJudge({*run.scenario, seed, ""})
+                        : sim::RecordOfNoRun(run.diagnostics[0].message);
       });
   WR_RETURN_IF_ERROR(campaign.Run(
       [&](const sim::RunRecord& record, bool) {

@@ -25,7 +25,7 @@ struct SeedSource {
   std::vector<std::string> settings;
 };
 
-// The scenario of a seed with its flags: "swarm --swarm --replication raft".
+// The scenario of a seed with its flags: "swarm --swarm --beyond".
 std::string SourceOf(const sim::CorpusSeed& seed);
 
 struct Corpus {

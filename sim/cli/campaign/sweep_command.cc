@@ -1,5 +1,5 @@
-// wringer sweep: runs many seeds of many scenarios in worker processes and
-// reports the failure buckets. The results are recorded, so a sweep can be
+// wringer sweep and fuzz: runs many seeds of many scenarios in worker processes
+// and reports the failure buckets. The results are recorded, so a sweep can be
 // killed and resumed.
 
 #include <algorithm>
@@ -41,10 +41,6 @@ constexpr std::size_t kVerifiedKinds = 16;
 constexpr std::uint64_t kPassedRunsPerReplay = 50;
 constexpr std::size_t kMaxPassedReplays = 16;
 constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
-// For at most this many runs, the scenario is drawn again to see whether the
-// swarm changed a value given with --set.
-constexpr std::size_t kSampledRuns = 500;
-
 // Prints the error and returns its exit code. kFailedPrecondition means that
 // the resumed sweep was made with another build or scenario.
 int ExitCodeOf(const absl::Status& status) {
@@ -159,24 +155,6 @@ class Sweep {
       passed_[{record.seed, record.scenario}] = record.digest;
       if (passed_.size() > kMaxPassedReplays) passed_.erase(passed_.begin());
     }
-    if (!options_.swarm.on || options_.settings.empty()) return;
-    sample_.emplace(record.seed, record.scenario);
-    if (sample_.size() > kSampledRuns) sample_.erase(--sample_.end());
-  }
-
-  void CountChangedSettings(sim::SweepOutcome* outcome) const {
-    outcome->sampled = sample_.size();
-    for (const auto& [seed, path] : sample_) {
-      for (const sim::PlannedScenario& planned : plan_->scenarios()) {
-        if (planned.path != path) continue;
-        const sim::Scenario drawn = sim::UnprobedScenarioOfSeed(
-            options_.swarm, planned.scenario, options_.settings, seed);
-        for (const auto& setting :
-             sim::ChangedBySwarm(options_.settings, drawn)) {
-          ++outcome->changed_settings[setting];
-        }
-      }
-    }
   }
 
   DividedCampaign Divided() const {
@@ -217,7 +195,8 @@ class Sweep {
   }
 
   std::string ResumeLine() const {
-    return absl::StrCat(sim::ProgramName(), " sweep --resume ",
+    return absl::StrCat(sim::ProgramName(),
+                        options_.swarm.on ? " fuzz" : " sweep", " --resume ",
                         ShellQuoted(results_->path()));
   }
 
@@ -314,17 +293,15 @@ class Sweep {
           sim::HostSystemOf(planned.scenario) != nullptr) {
         limits.pool.worker_bytes = sim::kWorkerBytesWithPrograms;
       }
-      // Read the time limit from a drawn scenario, because with --swarm only
-      // drawn scenarios have the values of --set.
-      const sim::Scenario drawn =
-          sim::UnprobedScenarioOfSeed(options_.swarm, planned.scenario,
-                                      options_.settings, options_.first_seed);
-      limits.pool.job_real_ns = std::max<std::int64_t>(limits.pool.job_real_ns,
-                                                       drawn.run.limits.wall);
+      limits.pool.job_real_ns = std::max<std::int64_t>(
+          limits.pool.job_real_ns, planned.scenario.run.limits.wall);
     }
     if (options_.run_ns) limits.pool.job_real_ns = *options_.run_ns;
     limits.real_ns = options_.real_ns;
     limits.runs = options_.runs;
+    if (options_.swarm.on && options_.real_ns > 0) {
+      limits.min_runs = plan_->scenarios().size();
+    }
     limits.part = PartOf(options_.parts);
     limits.build = sim::BuildId();
     return limits;
@@ -340,17 +317,16 @@ class Sweep {
 
   sim::RunRecord Judged(const sim::PlannedScenario& planned,
                         std::uint64_t seed) {
-    const std::string replay = ReplayBySeed(options_, planned.path, seed);
-    const sim::Scenario scenario = sim::ScenarioOfSeed(
-        options_.swarm, planned.scenario, options_.settings, seed);
+    const sim::SwarmFlags flags = FlagsOf(options_, planned);
+    const sim::ParseResult run =
+        sim::ScenarioOfSeed(flags, planned.scenario, seed);
+    if (!run.ok()) return sim::RecordOfNoRun(run.diagnostics[0].message);
     sim::RunRecord record = sim::RunAndJudge(
-        {scenario, seed, replay,
-         /*marks_over_all=*/!planned.pinned.has_value(), &stacks_, &coverage_});
-    // The swarm draws new faults for each run, so do not report a fault that
-    // did not fire in its only run.
-    if (options_.swarm.on) record.unfired.clear();
-    std::set<std::string> other_sites = sim::SitesOfSeed(
-        options_.swarm, planned.scenario, options_.settings, seed);
+        {*run.scenario, seed, ReplayBySeed(options_, planned, seed),
+         /*marks_over_all=*/options_.swarm.on || !planned.pinned, &stacks_,
+         &coverage_});
+    std::set<std::string> other_sites =
+        sim::SitesOfSeed(flags, planned.scenario, seed);
     for (const auto& [site, faults] : record.sites) other_sites.erase(site);
     for (const std::string& site : other_sites)
       record.sites.emplace_back(site, 0);
@@ -365,13 +341,20 @@ class Sweep {
 
   void FirstLine() const {
     if (common_.json || options_.jsonl) return;
+    std::vector<const sim::Scenario*> files;
+    for (const sim::PlannedScenario& planned : plan_->scenarios()) {
+      if (planned.as_written.empty()) files.push_back(&planned.scenario);
+    }
     std::string line = absl::StrCat(
-        sim::BuildLine(), "   ", Counted(plan_->scenarios().size(), "scenario"),
+        sim::BuildLine(), "   ", Counted(files.size(), "scenario"),
         "   seeds from ", sim::SeedText(options_.first_seed), "   ");
     const std::uint64_t parts = options_.parts.parts;
     const std::uint64_t count = parts > 0 ? parts : std::uint64_t(Workers());
     absl::StrAppend(&line, count, parts > 0 ? " part" : " worker",
                     count == 1 ? "\n" : "s\n");
+    if (options_.swarm.on && files.size() == 1) {
+      absl::StrAppend(&line, "  ", FuzzedText(*files[0]), "\n");
+    }
     if (campaign_->resumed() > 0) {
       absl::StrAppend(&line, "  resuming after ",
                       sim::Plural(campaign_->resumed(), "completed run"),
@@ -460,6 +443,7 @@ class Sweep {
     outcome.real_ns = real_ns;
     outcome.workers = UsedWorkers(real_ns);
     outcome.interrupted = interrupted != 0;
+    outcome.generated = options_.swarm.on;
     outcome.folder = results_->path();
     outcome.without_effect = outcome.tally->WithoutEffect(
         options_.swarm.on ? sim::kDrawnOften : sim::kFiredOften);
@@ -467,8 +451,7 @@ class Sweep {
     outcome.unreached = outcome.tally->UnreachedMutants();
     if (!outcome.interrupted && missing_.empty()) {
       outcome.marks_missed = sim::MarksMissed(*plan_, *outcome.tally);
-      outcome.never_fired = outcome.tally->NeverFired();
-      CountChangedSettings(&outcome);
+      outcome.steps = sim::StepsMissed(*plan_, *outcome.tally);
       Verify(&outcome);
     }
     const absl::Status kept = Keep(&outcome);
@@ -522,7 +505,6 @@ class Sweep {
   bool unfinished_ = false;         // see SweepOutcome
   fiber::StackReserve stacks_;      // used in workers
   sim::OwnPart coverage_;           // likewise
-  std::set<std::pair<std::uint64_t, std::string>> sample_;  // seed and path
   std::map<std::pair<std::uint64_t, std::string>, std::uint64_t>
       passed_;                                                // digests
   std::set<std::pair<std::uint64_t, std::string>> outdated_;  // see IsOutdated

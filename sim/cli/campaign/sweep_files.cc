@@ -77,14 +77,6 @@ bool IsComplete(const std::string& folder) {
          missing->items.empty();
 }
 
-const sim::PlannedScenario* Find(const sim::SweepOutcome& outcome,
-                                 const std::string& path) {
-  for (const sim::PlannedScenario& s : outcome.plan->scenarios()) {
-    if (s.path == path) return &s;
-  }
-  return nullptr;
-}
-
 // Repeats the run that showed `kind`, and saves capsule, history and trace in
 // `folder`. Returns the path of the capsule, or "" if the original run did not
 // finish or the repeated run differs.
@@ -113,10 +105,18 @@ absl::StatusOr<std::string> KeepCapsule(const sim::Scenario& scenario,
 
 }  // namespace
 
-std::string ReplayBySeed(const SweepOptions& options, const std::string& path,
+sim::SwarmFlags FlagsOf(const SweepOptions& options,
+                        const sim::PlannedScenario& planned) {
+  return planned.as_written.empty() ? options.swarm : sim::SwarmFlags{};
+}
+
+std::string ReplayBySeed(const SweepOptions& options,
+                         const sim::PlannedScenario& planned,
                          std::uint64_t seed) {
-  return RunLine(options.swarm.on ? "run" : "replay", options.swarm,
-                 path == sim::kSwarmPath ? "" : path, seed, options.settings);
+  const sim::SwarmFlags flags = FlagsOf(options, planned);
+  return RunLine(flags.on ? "run" : "replay", flags,
+                 planned.path == sim::kSwarmPath ? "" : planned.file(), seed,
+                 options.settings);
 }
 
 absl::StatusOr<SweepBaseline> ReadBaseline(const std::string& path) {
@@ -143,8 +143,9 @@ SweepBaseline FormerSweep(const std::string& folder) {
 // The command that makes the same runs again.
 std::string RepeatLine(const SweepOptions& options,
                        const sim::SweepOutcome& o) {
-  std::string line = absl::StrCat(sim::ProgramName(), " sweep",
-                                  sim::SwarmWords(options.swarm));
+  std::string line =
+      absl::StrCat(sim::ProgramName(), options.swarm.on ? " fuzz" : " sweep",
+                   sim::SwarmWords(options.swarm));
   for (const std::string& path : options.scenarios) {
     absl::StrAppend(&line, " ", ShellQuoted(path));
   }
@@ -168,36 +169,38 @@ absl::Status KeepFindings(const SweepOptions& options,
                           const sim::ResultsDir& results,
                           sim::SweepOutcome* outcome) {
   outcome->command = RepeatLine(options, *outcome);
-  outcome->replay_of = [options](const sim::RunName& run) {
-    return ReplayBySeed(options, run.second, run.first);
+  outcome->replay_of = [options,
+                        plan = outcome->plan](const sim::RunName& run) {
+    return ReplayBySeed(options, *plan->Find(run.second), run.first);
   };
   for (const sim::UndecidedRun& run : outcome->tally->undecided) {
     outcome->undecided_replays.push_back(
-        ReplayBySeed(options, run.scenario, run.seed));
+        outcome->replay_of({run.seed, run.scenario}));
   }
   std::size_t capsules = 0;
   for (const ComparedKind& listed : outcome->kinds) {
     if (listed.status == KindStatus::kGone) continue;
     const sim::FailureKind& kind = listed.kind;
     outcome->replays[listed.Id()] =
-        ReplayBySeed(options, kind.scenario, kind.seed);
+        outcome->replay_of({kind.seed, kind.scenario});
     for (const sim::FailureKind& place : kind.places) {
       if (place.scenario == kind.scenario) continue;
       outcome->replays[absl::StrCat(listed.Id(), " ", place.scenario)] =
-          ReplayBySeed(options, place.scenario, place.seed);
+          outcome->replay_of({place.seed, place.scenario});
     }
-    const sim::PlannedScenario* planned = Find(*outcome, kind.scenario);
-    if (planned == nullptr) continue;
+    const sim::PlannedScenario* planned = outcome->plan->Find(kind.scenario);
     const std::string folder =
         results.File(absl::StrCat("findings/", listed.Id()));
     WR_RETURN_IF_ERROR(sim::MakeFolder(folder));
     const std::string scenario = folder + "/scenario.toml";
     const auto draw =
         kind.digest == 0 ? sim::ScenarioOfFatalSeed : sim::ScenarioOfSeed;
-    sim::Scenario drawn =
-        draw(options.swarm, planned->scenario, options.settings, kind.seed);
+    sim::ParseResult run =
+        draw(FlagsOf(options, *planned), planned->scenario, kind.seed);
+    if (!run.ok()) continue;  // --force has accepted a changed file
+    sim::Scenario& drawn = *run.scenario;
     // The sweep checks the marks over all runs, so one run need not reach them.
-    if (!planned->pinned) drawn.expect.marks.clear();
+    if (options.swarm.on || !planned->pinned) drawn.expect.marks.clear();
     if (kind.violation == "engine/hang" && options.run_ns)
       drawn.run.limits.wall = *options.run_ns;
     WR_RETURN_IF_ERROR(
@@ -258,8 +261,10 @@ absl::Status UpdateCorpus(const SweepOptions& options,
   for (const ComparedKind& listed : outcome.kinds) {
     const sim::FailureKind& kind = listed.kind;
     if (listed.status == KindStatus::kGone) continue;
-    seeds.push_back({kind.scenario, kind.seed, kind.violation,
-                     sim::RunWords(options.swarm, options.settings)});
+    const sim::PlannedScenario& planned = *outcome.plan->Find(kind.scenario);
+    seeds.push_back(
+        {planned.file(), kind.seed, kind.violation,
+         sim::RunWords(FlagsOf(options, planned), options.settings)});
   }
   if (seeds.size() == before) return absl::OkStatus();
   return WriteSeeds(options.corpus, std::move(seeds));

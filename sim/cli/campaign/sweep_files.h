@@ -47,8 +47,13 @@ absl::Status WriteSummaries(const SweepOptions& options,
                             const sim::ResultsDir& results,
                             const sim::SweepOutcome& outcome);
 
+// The flags with which the runs of `planned` are made.
+sim::SwarmFlags FlagsOf(const SweepOptions& options,
+                        const sim::PlannedScenario& planned);
+
 // The command that repeats the run with this seed.
-std::string ReplayBySeed(const SweepOptions& options, const std::string& path,
+std::string ReplayBySeed(const SweepOptions& options,
+                         const sim::PlannedScenario& planned,
                          std::uint64_t seed);
 
 // Adds the seed of each failure bucket to the corpus.

@@ -94,10 +94,11 @@ void WriteCoverage(const sim::SweepOutcome& o, JsonWriter* json) {
   json->End();
   json->Field("untested_scenarios", o.untested);
   json->Field("unreached_mutants", o.unreached);
-  json->Key("changed_settings").Object();
-  for (const auto& [setting, changed] : o.changed_settings) {
-    json->Key(setting).Object().Field("runs", o.sampled);
-    json->Field("held", o.sampled - changed).End();
+  json->Key("missed_steps").Array();
+  for (const sim::StepCoverage& step : o.steps) {
+    json->Object().Field("scenario", step.file).Field("step", step.id);
+    json->Field("happened", step.happened).Field("runs", step.runs);
+    json->Field("reason", step.reason).End();
   }
   json->End().Key("mutants").Object();
   for (const auto& [mutant, runs] : o.tally->mutants) json->Field(mutant, runs);
@@ -150,8 +151,6 @@ reports::JUnitCase CaseOf(const sim::SweepOutcome& o,
   } else if (ran->second.inconclusive > 0) {
     c.skipped =
         absl::StrCat(sim::Plural(ran->second.inconclusive, "inconclusive run"));
-  } else if (o.SettingNeverHeld()) {
-    c.skipped = "a --set option was not applied in any run";
   } else {
     for (const std::string& gap : NotTested(o)) {
       if (absl::StartsWith(gap, planned.path + ": ")) c.skipped = gap;
@@ -166,7 +165,7 @@ reports::JUnitCase SelfTestCase(const sim::SweepOutcome& o) {
   reports::JUnitCase c;
   c.name = "self-test";
   c.group = "wringer";
-  for (const std::string& problem : SelfTestFailures(o)) {
+  for (const std::string& problem : CoverageGaps(o)) {
     absl::StrAppend(&c.failure_text, problem, "\n");
   }
   for (const std::string& name : o.unstable) {
@@ -216,7 +215,7 @@ std::string SweepJson(const sim::SweepOutcome& o) {
   WriteProperties(o, &json);
   json.Field("without_effect", o.without_effect);
   json.Field("marks_missed", o.marks_missed);
-  json.Field("never_fired", o.never_fired);
+  json.Field("notes", SweepCaveats(o));
   json.Field("not_deterministic", o.unstable);
   json.Field("lost", std::uint64_t{o.lost.size()});
   json.Key("missing_parts").Array();
@@ -236,7 +235,7 @@ std::string SweepMarkdown(const sim::SweepOutcome& o) {
       absl::StrCat("### wringer sweep: ", SweepVerdict(o), "\n\n",
                    sim::Plural(t.runs, "run"), ", ", SweepCounts(o), "; ",
                    SweepSpeed(o), "; build ", sim::Build().commit, "\n");
-  for (const std::string& problem : SelfTestFailures(o)) {
+  for (const std::string& problem : CoverageGaps(o)) {
     absl::StrAppend(&text, "\nFailed: ", sim::Prose(problem), "\n");
   }
   for (const std::string& gap : NotTested(o)) {

@@ -148,7 +148,7 @@ std::string SelfTest(const sim::SweepOutcome& o) {
   for (const std::string& gap : NotTested(o)) {
     lines.push_back(absl::StrCat("Not tested: ", gap, "."));
   }
-  for (const std::string& problem : SelfTestFailures(o)) {
+  for (const std::string& problem : CoverageGaps(o)) {
     lines.push_back(absl::StrCat("Failed: ", problem, "."));
   }
   for (const std::string& name : o.unstable) {

@@ -12,8 +12,10 @@
 #include "sim/campaign/run_record.h"
 #include "sim/campaign/seed_corpus.h"
 #include "sim/campaign/sweep/build_id.h"
+#include "sim/campaign/sweep/generated_run.h"
 #include "sim/campaign/sweep/host.h"
 #include "sim/cli/campaign/corpus_files.h"
+#include "sim/cli/errors.h"
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
@@ -30,18 +32,37 @@ using sim::PlannedScenario;
 constexpr char kPlanFormat[] = "wringer-sweep-invocation-1";
 constexpr std::uint64_t kDefaultSeeds = 100;
 
-// The identity is a hash of the scenario, which normally includes the values of
-// --set. The swarm applies these values later, for each seed. So with --swarm,
-// the flags are appended to the hash.
+// Fuzzing also depends on its flags, and on which keys --set has written.
 std::string IdentityOf(const sim::Scenario& scenario,
                        const SweepOptions& options) {
   std::string identity = sim::IdentityOf(scenario);
   if (!options.swarm.on) return identity;
-  absl::StrAppend(&identity, sim::SwarmWords(options.swarm));
+  absl::StrAppend(&identity, " --swarm", sim::SwarmWords(options.swarm));
   for (const std::string& setting : options.settings) {
     absl::StrAppend(&identity, " --set ", setting);
   }
   return identity;
+}
+
+// Returns false, with an error, if no run can be generated from `base`.
+bool AddFuzzed(const CommonOptions& common, const SweepOptions& options,
+               const std::string& path,
+               std::vector<PlannedScenario>* scenarios) {
+  const auto base = LoadSwarmBase(common, path, options.settings);
+  if (!base) return false;
+  const sim::ParseResult first =
+      sim::UnprobedScenarioOfSeed(options.swarm, *base, options.first_seed);
+  PrintDiagnostics(common, first.diagnostics);
+  if (!first.ok()) return false;
+  if (sim::NeedsRunAsWritten(*base)) {
+    scenarios->push_back({.path = path + " (as written)",
+                          .scenario = *base,
+                          .identity = sim::IdentityOf(*base),
+                          .pinned = base->seed.value_or(options.first_seed),
+                          .as_written = path});
+  }
+  scenarios->push_back({path, *base, IdentityOf(*base, options), {}});
+  return true;
 }
 
 bool AddScenarios(const CommonOptions& common, const SweepOptions& options,
@@ -61,25 +82,16 @@ bool AddScenarios(const CommonOptions& common, const SweepOptions& options,
       if (!folder) known->pinned.reset();  // a named file runs with all seeds
       continue;
     }
-    auto scenario = options.swarm.on
-                        ? LoadSwarmBase(common, entry.path, options.settings)
-                        : LoadOrComplain(common, entry.path, options.settings);
+    if (options.swarm.on) {
+      if (!AddFuzzed(common, options, entry.path, scenarios)) return false;
+      continue;
+    }
+    auto scenario = LoadOrComplain(common, entry.path, options.settings);
     if (!scenario) return false;
-    const auto pinned =
-        folder && !options.swarm.on ? scenario->seed : std::nullopt;
+    const auto pinned = folder ? scenario->seed : std::nullopt;
     scenarios->push_back(
         {entry.path, *scenario, IdentityOf(*scenario, options), pinned});
   }
-  return true;
-}
-
-// For --swarm without a scenario file: adds the default base scenario.
-bool AddBareSwarm(const CommonOptions& common, const SweepOptions& options,
-                  std::vector<PlannedScenario>* scenarios) {
-  auto base = LoadSwarmBase(common, "", options.settings);
-  if (!base) return false;
-  scenarios->push_back(
-      {sim::kSwarmPath, *base, IdentityOf(*base, options), {}});
   return true;
 }
 
@@ -180,7 +192,8 @@ std::optional<sim::SeedPlan> PlanSweep(const CommonOptions& common,
     if (!AddScenarios(common, options, place, &scenarios)) return std::nullopt;
   }
   const bool bare = options.swarm.on && options.scenarios.empty();
-  if (bare && !AddBareSwarm(common, options, &scenarios)) return std::nullopt;
+  if (bare && !AddFuzzed(common, options, sim::kSwarmPath, &scenarios))
+    return std::nullopt;
   if (scenarios.empty()) {
     Complain("no scenario found", "give a file or a directory");
     return std::nullopt;
@@ -209,7 +222,6 @@ std::string InvocationJson(const SweepOptions& options,
   if (options.worker_bytes) json.Field("worker_bytes", *options.worker_bytes);
   json.Field("swarm", options.swarm.on);
   json.Field("beyond", options.swarm.beyond);
-  json.Field("model", options.swarm.model);
   json.Field("feature", options.swarm.feature);
   json.Field("baseline", options.baseline);
   const auto absolute = [](const std::string& path) {
@@ -219,7 +231,7 @@ std::string InvocationJson(const SweepOptions& options,
   json.Field("html", absolute(options.html));
   json.Field("corpus", options.corpus).Key("scenarios").Object();
   for (const PlannedScenario& s : plan.scenarios()) {
-    json.Field(s.path, s.identity);
+    if (s.as_written.empty()) json.Field(s.path, s.identity);
   }
   json.End().End();
   return out + "\n";
@@ -265,7 +277,6 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
     const Json* value = json->Find(name);
     if (value != nullptr && option->empty()) *option = value->text;
   };
-  fill("model", &options->swarm.model);
   fill("feature", &options->swarm.feature);
   fill("corpus", &options->corpus);
   // The remaining options are for the summary, which a part does not write.

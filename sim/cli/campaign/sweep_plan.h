@@ -18,8 +18,8 @@ namespace wringer::cli {
 //
 // A scenario given as a file runs with every seed. A scenario from a directory
 // that fixes its seed (a gallery example, a regression) runs only once, with
-// that seed, because other seeds need not show the same behaviour. With
-// --swarm, fixed seeds are ignored.
+// that seed, because other seeds need not show the same behaviour. Fuzzing
+// uses a fixed seed only for the run of the file as it is written.
 std::optional<sim::SeedPlan> PlanSweep(const CommonOptions& common,
                                        const SweepOptions& options);
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <set>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -14,6 +15,7 @@
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/run_and_judge.h"
+#include "sim/harness/system/system.h"
 
 namespace wringer::cli {
 namespace {
@@ -141,7 +143,7 @@ std::string ChecksLine(const sim::SweepOutcome& o) {
 // The rules that no run has tested.
 std::string UntestedLine(const sim::SweepOutcome& o) {
   std::vector<std::string> never = o.tally->NeverChecked();
-  // SelfTestFailures() lists these.
+  // CoverageGaps() lists these.
   std::erase_if(never, [&](const std::string& name) {
     return std::ranges::count(o.marks_missed, name) > 0;
   });
@@ -248,8 +250,6 @@ std::string ExpectationText(const sim::SweepOutcome& o) {
 // The verdict for a sweep in which nothing failed and every run has a verdict,
 // but something was not tested.
 std::string UntestedVerdict(const sim::SweepOutcome& o) {
-  if (o.SettingNeverHeld())
-    return "INCONCLUSIVE   a --set option was not applied in any run";
   const std::size_t scenarios = o.plan->scenarios().size();
   if (!o.untested.empty()) {
     return o.untested.size() == scenarios
@@ -260,6 +260,50 @@ std::string UntestedVerdict(const sim::SweepOutcome& o) {
   }
   return o.unreached.empty() ? "INCONCLUSIVE   no client made a request"
                              : "INCONCLUSIVE   no run executed a planted bug";
+}
+
+// "a.toml: " if the sweep has several files.
+std::string FilePrefix(const sim::SweepOutcome& o, const std::string& file) {
+  const bool alone = absl::c_all_of(
+      o.plan->scenarios(),
+      [&](const auto& planned) { return planned.file() == file; });
+  return alone ? "" : file + ": ";
+}
+
+std::string StepText(const sim::SweepOutcome& o,
+                     const sim::StepCoverage& step) {
+  return absl::StrCat(FilePrefix(o, step.file), "step \"", step.id,
+                      "\" happened in ", sim::CountText(step.happened), " of ",
+                      sim::Plural(step.runs, "run"),
+                      step.happened == 0 ? ": " + step.reason : "");
+}
+
+// Says what became of the keys of [expect] that generated runs do not judge.
+void AddOutcomeNotes(const sim::SweepOutcome& o,
+                     const sim::PlannedScenario& planned,
+                     std::vector<std::string>* notes) {
+  const auto ran = o.tally->scenarios.find(planned.path);
+  if (planned.as_written.empty() || ran == o.tally->scenarios.end()) return;
+  const sim::ExpectSpec& expect = planned.scenario.expect;
+  const bool passed = ran->second.failed + ran->second.inconclusive == 0;
+  const std::string prefix = FilePrefix(o, planned.file());
+  std::vector<std::string> limits;
+  for (const Slice key : sim::StatedKeys(expect)) {
+    if (sim::ClassOfExpectation(key) == sim::ExpectationClass::kOutcome &&
+        key != "violation") {
+      limits.push_back(absl::StrCat("expect.", key));
+    }
+  }
+  if (!limits.empty()) {
+    notes->push_back(absl::StrCat(prefix, absl::StrJoin(limits, ", "),
+                                  passed ? " held as written;" : ":",
+                                  " not judged under generated faults"));
+  }
+  if (expect.violation) {
+    notes->push_back(absl::StrCat(
+        prefix, *expect.violation,
+        " is expected as written, and permitted under generated faults"));
+  }
 }
 
 std::string UndecidedText(const sim::SweepOutcome& o, const Style& style) {
@@ -293,10 +337,11 @@ std::string SelfTestText(const sim::SweepOutcome& o, const Style& style) {
     absl::StrAppend(&text, "  ", style.Paint(Color::kWarn, "!"), " untested ",
                     gap, "\n");
   }
-  const std::string sign = style.Paint(Color::kBad, style.Sign("\u2717", "x"));
-  for (const std::string& problem : SelfTestFailures(o)) {
-    absl::StrAppend(&text, "  ", sign, " ", problem, "\n");
+  for (const std::string& gap : CoverageGaps(o)) {
+    absl::StrAppend(&text, "  ", style.Paint(Color::kWarn, "!"), " ", gap,
+                    "\n");
   }
+  const std::string sign = style.Paint(Color::kBad, style.Sign("\u2717", "x"));
   for (const std::string& name : o.unstable) {
     absl::StrAppend(&text, "  ", sign, " not deterministic  ", name,
                     ": a second run had a different digest\n");
@@ -337,6 +382,12 @@ std::string SweepCounts(const sim::SweepOutcome& o) {
 
 std::vector<std::string> SweepCaveats(const sim::SweepOutcome& o) {
   std::vector<std::string> texts;
+  for (const sim::PlannedScenario& planned : o.plan->scenarios()) {
+    AddOutcomeNotes(o, planned, &texts);
+  }
+  for (const sim::StepCoverage& step : o.steps) {
+    if (step.happened > 0) texts.push_back(StepText(o, step));
+  }
   for (const auto& [caveat, runs] : o.tally->caveats) {
     texts.push_back(
         absl::StrCat("in ", sim::Plural(runs, "run"), ": ", caveat));
@@ -363,17 +414,10 @@ std::vector<std::string> NotTested(const sim::SweepOutcome& o) {
     texts.push_back(
         absl::StrCat(mutant, " was planted, but no run executed it"));
   }
-  for (const auto& [setting, changed] : o.changed_settings) {
-    texts.push_back(
-        absl::StrCat("`--set ", setting, "` applied in ", o.sampled - changed,
-                     " of ", o.sampled < o.tally->runs ? "the first " : "",
-                     sim::Plural(o.sampled, "run"),
-                     "; the swarm changed it to fit the generated design"));
-  }
   return texts;
 }
 
-std::vector<std::string> SelfTestFailures(const sim::SweepOutcome& o) {
+std::vector<std::string> CoverageGaps(const sim::SweepOutcome& o) {
   std::vector<std::string> texts;
   for (const std::string& kind : o.without_effect) {
     texts.push_back(absl::StrCat("fault ", kind, " fired ",
@@ -387,11 +431,39 @@ std::vector<std::string> SelfTestFailures(const sim::SweepOutcome& o) {
                                        mark)
                         : absl::StrCat("no run reached the probe ", mark));
   }
-  for (const std::string& fault : o.never_fired) {
-    texts.push_back(
-        absl::StrCat("fault ", fault, " was planned, but never fired"));
+  for (const sim::StepCoverage& step : o.steps) {
+    if (step.happened == 0) texts.push_back(StepText(o, step));
   }
   return texts;
+}
+
+std::string FuzzedText(const sim::Scenario& base) {
+  const sim::System& system = sim::SystemOf(base);
+  std::string text =
+      base.faults.random
+          ? "faults as written: nothing is added to [faults.random]"
+      : base.faults.timeline.empty()
+          ? "generated faults"
+          : "generated faults, added to the timeline";
+  if (!base.source.has_file())
+    return text + "; all settings vary, except those of --set";
+  const std::vector<std::string> released =
+      base.fuzz.value_or(sim::FuzzSpec{}).vary;
+  std::vector<Slice> unwritten;
+  for (const Slice table : {"network", "disk", "clocks", "workload"}) {
+    if (system.HasKey(table) && !absl::c_linear_search(released, table)) {
+      unwritten.push_back(table);
+    }
+  }
+  if (!unwritten.empty()) {
+    absl::StrAppend(&text, "; unwritten keys vary in ",
+                    absl::StrJoin(unwritten, ", "));
+  }
+  if (!released.empty()) {
+    absl::StrAppend(&text, "; all keys vary in ",
+                    absl::StrJoin(released, ", "));
+  }
+  return text;
 }
 
 std::string SweepSpeed(const sim::SweepOutcome& o) {
@@ -430,14 +502,14 @@ std::string SweepVerdict(const sim::SweepOutcome& o) {
       }
       return absl::StrCat("FAIL   ", sim::Plural(o.lost.size(), "run"),
                           " lost");
-    case sim::kSelfTestFailed: {
-      const std::vector<std::string> all = SelfTestFailures(o);
-      return absl::StrCat("FAIL   ", all[0],
-                          all.size() > 1
-                              ? absl::StrCat(" (and ", all.size() - 1, " more)")
-                              : "");
-    }
     case sim::kInconclusive:
+      if (const std::vector<std::string> gaps = CoverageGaps(o);
+          !gaps.empty()) {
+        return absl::StrCat(
+            "INCONCLUSIVE   ", gaps[0],
+            gaps.size() > 1 ? absl::StrCat(" (and ", gaps.size() - 1, " more)")
+                            : "");
+      }
       if (o.tally->runs == 0) return "FAIL   no runs were executed";
       if (o.unfinished)
         return "INCONCLUSIVE   not every seed ran: resume without a budget";

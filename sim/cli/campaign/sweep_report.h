@@ -45,7 +45,10 @@ std::vector<std::string> NotTested(const sim::SweepOutcome& outcome);
 // Lists the gaps in testing that fail the sweep: faults that never fired or
 // never had an effect, and probes and `sometimes` assertions that no run
 // reached.
-std::vector<std::string> SelfTestFailures(const sim::SweepOutcome& outcome);
+std::vector<std::string> CoverageGaps(const sim::SweepOutcome& outcome);
+
+// What fuzzing varies in this scenario, as one line.
+std::string FuzzedText(const sim::Scenario& base);
 
 // "FAIL   2 failure buckets, 1 new".
 std::string SweepVerdict(const sim::SweepOutcome& outcome);

@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
+#include "engine/settings/renamed_keys.h"
 #include "reports/compare/formats.h"
 #include "reports/compare/page.h"
 #include "reports/compare/risk_ranks.h"
@@ -146,6 +147,19 @@ std::string EndText(const std::string& violation) {
   return "the process crashed";
 }
 
+// Replaces the old name of a metric at the start of `text`, with a warning.
+std::string WithCurrentMetric(Slice text) {
+  constexpr Slice kPrefix = "metric.";
+  const Slice name = text.substr(0, text.find_first_of("=!<> "));
+  const std::string current =
+      settings::CurrentPath(absl::StrCat(kPrefix, name)).substr(kPrefix.size());
+  if (current != name) {
+    Err(absl::StrCat("warning: `", name, "` has been renamed; write `", current,
+                     "`\n"));
+  }
+  return absl::StrCat(current, text.substr(name.size()));
+}
+
 class Compare {
  public:
   Compare(const CommonOptions& common, const sim::CompareOptions& options)
@@ -162,6 +176,7 @@ class Compare {
                            : !missing_.empty() ? sim::kToolFailed
                                                : sim::kHeld;
     if (incomplete != sim::kHeld && !KeepWholeSeeds()) return incomplete;
+    if (!AnyDefect() && ReportMissedSteps()) return sim::kInconclusive;
     DropUntestedNeeds();
     c_.tested = sim::WhatWasTested(matrix_.cells, KindsFired(c_));
     if (!options_.rates.empty()) AddYears();
@@ -285,7 +300,8 @@ class Compare {
     for (const std::string& text :
          options_.needs.empty() ? spec.where : options_.needs) {
       reports::Need need;
-      const std::string complaint = reports::ParseNeed(text, &need);
+      const std::string complaint =
+          reports::ParseNeed(WithCurrentMetric(text), &need);
       if (!complaint.empty()) return Complain(complaint, KnownMeasures());
       c_.needs.push_back(std::move(need));
     }
@@ -297,7 +313,8 @@ class Compare {
       // The name of a row may have a comma: "write, p99".
       const char separator = reports::FindMeasure(list) ? '\n' : ',';
       for (const Slice id : absl::StrSplit(list, separator)) {
-        const std::optional<Measure> measure = reports::FindMeasure(id);
+        const std::optional<Measure> measure =
+            reports::FindMeasure(WithCurrentMetric(id));
         if (!measure) {
           return Complain(absl::StrCat("unknown metric \"", id, "\""),
                           KnownMeasures());
@@ -343,6 +360,29 @@ class Compare {
       sum += static_cast<double>(run.values[std::size_t(measure)]);
     }
     return sum / static_cast<double>(cell.runs.size());
+  }
+
+  // Designs that met different faults cannot be ranked. Prints each step that a
+  // design has missed in every seed, and returns true if there is one.
+  bool ReportMissedSteps() const {
+    bool any = false;
+    for (std::size_t i = 0; i < c_.cells.size(); ++i) {
+      for (const sim::FaultSpec& step :
+           matrix_.cells[i].scenario.faults.timeline) {
+        const auto missed = [&step](const ComparedRun& run) {
+          const std::vector<Slice> ids = absl::StrSplit(run.missed_steps, ',');
+          return absl::c_linear_search(ids, step.id);
+        };
+        if (!absl::c_all_of(c_.cells[i].runs, missed)) continue;
+        any = true;
+        Complain(
+            absl::StrCat("step \"", step.id, "\" did not happen in any run of ",
+                         c_.cells[i].name, ", so the designs cannot be ranked"),
+            absl::StrCat("mark the step with optional = true, or see why: ",
+                         c_.cells[i].command, " --seed ", options_.first_seed));
+      }
+    }
+    return any;
   }
 
   // Drops the conditions of UsualNeeds that no run tested, for example because

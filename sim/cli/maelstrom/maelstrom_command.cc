@@ -169,7 +169,8 @@ void AddNemesisSettings(const MaelstromOptions& options, Settings* out) {
     set(kind + ".for", length);
   };
   // Even a short run must have some faults.
-  const double gap = std::min(options.nemesis_interval, options.time_limit / 4);
+  const double gap =
+      options.nemesis_interval.value_or(std::min(10.0, options.time_limit / 4));
   const std::string about_gap = RangeOf(gap / 2, gap * 3 / 2);
   set("gap", about_gap);
   set("at_most.down", absl::StrCat(options.nodes));

@@ -26,8 +26,8 @@ struct MaelstromOptions {
   double latency = 0;      // milliseconds
   std::string latency_dist = "constant";
   std::vector<std::string> nemesis;
-  double nemesis_interval = 10;  // seconds
-  std::uint32_t key_count = 0;   // 0: by the workload
+  std::optional<double> nemesis_interval;  // seconds
+  std::uint32_t key_count = 0;             // 0: by the workload
   std::string availability;
   // Keys of [maelstrom] with their values, as for --set.
   std::vector<std::string> exercise;

@@ -101,8 +101,8 @@ void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
                              "delay", "stragglers", "crash", "kill",
                              "power-loss", "pause"}));
   app->add_option("--nemesis-interval", options->nemesis_interval,
-                  "Mean seconds between faults (default: 10; at most a quarter "
-                  "of the run)")
+                  "Mean seconds between faults (default: a quarter of the run, "
+                  "at most 10)")
       ->check(CLI::Range(0.01, 1e5).description(""));
 }
 

@@ -386,9 +386,12 @@ std::string ShrinkSession::Examine(sim::ShrinkResult* shrunk) {
   const sim::Verdict verdict = Judge(shrunk->scenario, *result);
   digest_ = sim::DigestText(result->digest);
   sim::ExpectSpec& expect = shrunk->scenario.expect;
+  const std::vector<Slice> stated = sim::StatedKeys(expect);
   if (!failure_.missed_limit()) {
     // These limits were meant for the original load.
     expect.availability = {};
+    expect.write_outage.reset();
+    expect.read_outage.reset();
     expect.latency = {};
     expect.throughput = {};
     expect.lag = {};
@@ -408,6 +411,7 @@ std::string ShrinkSession::Examine(sim::ShrinkResult* shrunk) {
     expect.staleness.reset();
     FindBesides(*shrunk, *result);
   }
+  WarnOfDropped(stated, expect, "the shrunk scenario cannot test");
   // Use the summary of the shrunk run, not of the original one.
   failure_.summary =
       FailureOf(sim::JudgedRun{shrunk->scenario, *result, verdict}).summary;

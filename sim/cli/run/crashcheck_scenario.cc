@@ -136,13 +136,10 @@ class CrashSweep {
   CrashSweep(const CommonOptions& common, const CrashcheckOptions& options,
              const sim::Scenario& scenario, std::uint64_t seed)
       : options_(options), scenario_(scenario), seed_(seed), status_(common) {
-    scenario_.expect.converges.reset();
+    scenario_.expect = sim::GuaranteesOnly(scenario.expect);
     scenario_.expect.staleness.reset();
-    scenario_.expect.latency = {};
-    scenario_.expect.availability = {};
-    scenario_.expect.throughput = {};
-    scenario_.expect.lag = {};
-    scenario_.expect.marks.clear();
+    WarnOfDropped(sim::StatedKeys(scenario.expect), scenario_.expect,
+                  "crashcheck does not judge");
     counts_.unreached = scenario_.mutants;
   }
 

@@ -23,7 +23,10 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
   auto chosen = ChooseRun(common, "run", options.scenario, options.swarm,
                           options.settings, options.seed);
   if (!chosen) return sim::kUsage;
-  if (!options.expect) chosen->scenario.expect = {};
+  if (!options.expect) {
+    chosen->scenario.expect = {};
+    chosen->scenario.source = {};
+  }
   const auto& [scenario, seed, subject] = *chosen;
   auto run = PrepareRun(common, "run", options, scenario, seed);
   if (!run || !AddGuestDebugging(common, options, scenario, &*run, nullptr)) {

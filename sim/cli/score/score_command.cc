@@ -64,10 +64,9 @@ struct Job {
 class Score {
  public:
   Score(const CommonOptions& common, const ScoreOptions& options,
-        const sim::Scenario& base, std::vector<Mutant> mutants)
+        std::vector<Mutant> mutants)
       : common_(common),
         options_(options),
-        base_(base),
         board_(std::move(mutants), options.feature),
         status_(common, StatusLine::kEveryHalfMinute) {
     PlanJobs();
@@ -142,14 +141,19 @@ class Score {
     const Job job = JobOf(number);
     sim::SwarmFlags flags;
     flags.on = true;
-    flags.model = job.model;
     flags.feature = options_.feature;
-    sim::Scenario scenario =
-        sim::ScenarioOfSeed(flags, base_, options_.settings, job.seed);
+    const std::vector<std::string> settings =
+        WithModel(options_.settings, job.model);
+    sim::ParseResult drawn = sim::LoadSwarm("", settings);
+    if (drawn.ok())
+      drawn = sim::ScenarioOfSeed(flags, *drawn.scenario, job.seed);
+    if (!drawn.ok())
+      return sim::EncodeRecord(
+          sim::RecordOfNoRun(drawn.diagnostics[0].message));
+    sim::Scenario& scenario = *drawn.scenario;
     scenario.mutants.clear();
     if (job.mutant) scenario.mutants = {board_.mutants()[*job.mutant]};
-    const std::string replay =
-        RunLine("run", flags, "", job.seed, options_.settings);
+    const std::string replay = RunLine("run", flags, "", job.seed, settings);
     return sim::EncodeRecord(sim::RunAndJudge(
         {scenario, job.seed, replay, /*marks_over_all=*/true, &stacks_}));
   }
@@ -221,7 +225,6 @@ class Score {
 
   const CommonOptions& common_;
   const ScoreOptions& options_;
-  const sim::Scenario& base_;
   sim::ScoreBoard board_;
   fiber::StackReserve stacks_;  // used in workers
   std::vector<Job> jobs_;       // of one seed
@@ -281,15 +284,14 @@ int ScoreMutants(const CommonOptions& common, const ScoreOptions& options) {
   auto mutants = Asked(options.mutants, /*all_if_empty=*/true);
   const auto waived = Asked(options.may_miss, /*all_if_empty=*/false);
   if (!mutants || !waived) return sim::kUsage;
-  const auto base = LoadSwarmBase(common, "", options.settings);
-  if (!base) return sim::kUsage;
+  if (!LoadSwarmBase(common, "", options.settings)) return sim::kUsage;
   if (!common.json) {
     Out(absl::StrCat(sim::BuildLine(), "   ",
                      Counted(mutants->size(), "mutant"), ", up to ",
                      Counted(options.runs, "run"), " each, seeds from ",
                      sim::SeedText(options.first_seed), "\n"));
   }
-  Score score(common, options, *base, std::move(*mutants));
+  Score score(common, options, std::move(*mutants));
   score.Run();
   const sim::ScoreBoard& board = score.board();
   const ScoreVerdict verdict = VerdictOf(score, *waived);

@@ -54,10 +54,11 @@ std::string CleanText(const sim::ScoreBoard& board,
   }
   absl::StrAppend(&text, "\n");
   for (const sim::RunRecord& alarm : alarms) {
-    const sim::SwarmFlags swarm{
-        .on = true, .model = alarm.scenario, .feature = board.feature()};
+    const sim::SwarmFlags swarm{.on = true, .feature = board.feature()};
     absl::StrAppend(&text, "    ", alarm.violation, "  ",
-                    RunLine("run", swarm, "", alarm.seed, settings), "\n");
+                    RunLine("run", swarm, "", alarm.seed,
+                            WithModel(settings, alarm.scenario)),
+                    "\n");
   }
   return text;
 }
@@ -136,6 +137,15 @@ std::string ScoreJson(const sim::ScoreBoard& board, bool passed,
   }
   json.End().End();
   return out;
+}
+
+std::vector<std::string> WithModel(std::vector<std::string> settings,
+                                   Slice model) {
+  if (!model.empty()) {
+    settings.insert(settings.begin(),
+                    absl::StrCat("replication.model=", model));
+  }
+  return settings;
 }
 
 }  // namespace wringer::cli

@@ -19,6 +19,10 @@ std::string ScoreText(const sim::ScoreBoard& board,
 // was detected or had its maximum number of runs.
 std::string ScoreJson(const sim::ScoreBoard& board, bool passed, bool complete);
 
+// The values of --set for runs of one replication model; "" stands for any.
+std::vector<std::string> WithModel(std::vector<std::string> settings,
+                                   Slice model);
+
 }  // namespace wringer::cli
 
 #endif  // WR_SIM_CLI_SCORE_SCORE_TEXT_H_

@@ -191,7 +191,8 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
     report->judged = v.coverage->judged;
     report->not_judged = WhyNotJudged(v);
   }
-  report->partly_judged = v.inconclusive || v.untested;
+  report->partly_judged =
+      v.inconclusive || v.untested || !v.missed_steps.empty();
   report->stopped = v.stopped;
   report->expected = v.expected;
   report->expected_seen = v.expected_seen;
@@ -207,6 +208,12 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
          .status = std::string(RuleStatusName(result.status)),
          .waiver = std::string(result.waiver ? Info(*result.waiver).id : ""),
          .violation = FirstViolationId(v, result)});
+  }
+  for (const ExpectationResult& result : v.expectations) {
+    constexpr const char* kStatusNames[] = {"held", "violated", "unjudged"};
+    report->expectations.push_back({std::string(result.key),
+                                    kStatusNames[result.status],
+                                    ReasonOf(run.judged(), result)});
   }
   report->recovery = std::string(RecoveryName(v.recovery));
   for (const Halt& halt : run.result.halts) {

@@ -78,28 +78,6 @@ void CheckWorkload(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   CheckLoadChanges(scenario, diagnostics);
 }
 
-// A user who sets the weight of a kind to 0 does not want it in any seed.
-void DropUnwantedKinds(const SwarmChoice& choice, Scenario* s) {
-  if (!choice.adjust) return;
-  Scenario all = *s;
-  for (auto& [kind, options] : RandomKindsOf(&all.faults.random.emplace())) {
-    options->weight = 1;
-  }
-  choice.adjust(&all);
-  if (!all.faults.random) return;
-  std::set<FaultKind> unwanted;
-  for (const auto& [kind, options] : RandomKindsOf(&*all.faults.random)) {
-    if (options->weight == 0) unwanted.insert(kind);
-  }
-  for (FaultSpec& fault : s->faults.timeline) {
-    if (unwanted.contains(fault.kind)) swarm::ReplaceByCrash(&fault);
-  }
-  std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
-    return unwanted.contains(fault.kind);
-  });
-  swarm::DropDependents(&s->faults.timeline);
-}
-
 // Without clients, it is unknown whether any write will be acknowledged.
 void FireWithoutAcks(Scenario* s) {
   for (FaultSpec& fault : s->faults.timeline) {
@@ -156,16 +134,10 @@ NemesisFacts BlackBoxSystem::NemesisFactsOf(const Scenario& scenario) const {
       .long_fault = 2 * scenario.run.settle + 2 * kSecond};
 }
 
-void BlackBoxSystem::ResetWhatSeedsVary(const Scenario& base,
-                                        Scenario* given) const {
-  given->network = base.network;
-  given->disk = base.disk;
-  given->clocks = base.clocks;
-}
-
 std::vector<swarm::Site> BlackBoxSystem::SitesOf(Scenario scenario) const {
   scenario.seed.reset();
   scenario.faults = {};
+  scenario.expect = {};
   for (const auto& [probed, sites] : sites_) {
     if (probed == scenario) return sites;
   }
@@ -181,16 +153,13 @@ std::vector<swarm::Site> BlackBoxSystem::SitesOf(Scenario scenario) const {
   return sites_.emplace_back(std::move(scenario), std::move(sites)).second;
 }
 
-Scenario BlackBoxSystem::DrawSwarm(const Scenario& base, std::uint64_t seed,
-                                   const SwarmChoice& choice) const {
-  Scenario given = base;
-  if (choice.adjust) choice.adjust(&given);
-  ResetWhatSeedsVary(base, &given);
-  Scenario s = DrawWorldSwarm(base, seed, choice);
-  DrawnFaults faults{.drawn = base.faults == FaultsSpec{}};
+SwarmDraw BlackBoxSystem::DrawSwarm(const FixedKeys& fixed, std::uint64_t seed,
+                                    const SwarmChoice& choice) const {
+  Scenario s = DrawWorldSwarm(fixed, seed, choice.beyond);
+  DrawnFaults faults{.drawn = !fixed.base().faults.random};
   if (faults.drawn) {
     const auto sites = [&] {
-      std::vector<swarm::Site> all = SitesOf(given);
+      std::vector<swarm::Site> all = SitesOf(fixed.base());
       for (const swarm::Site& site : all) {
         if (choice.sites != nullptr) choice.sites->insert(swarm::NameOf(site));
       }
@@ -198,19 +167,15 @@ Scenario BlackBoxSystem::DrawSwarm(const Scenario& base, std::uint64_t seed,
     };
     faults.aim =
         swarm::AimFaults(seed, choice.beyond, NemesisFactsOf(s), sites, &s);
-    DropUnwantedKinds(choice, &s);
   }
-  if (faults.drawn && s.workload.clients == 0) FireWithoutAcks(&s);
+  if (s.workload.clients == 0) FireWithoutAcks(&s);
   if (s.workload.clients == 0 && NemesisFactsOf(s).has_guests &&
-      base.network == NetworkSpec{}) {
+      !fixed.Has("network.loss")) {
     LimitLossToLoad(faults.drawn, &s);
   }
   FinishSwarm(seed, faults, &s);
-  // All faults may have been dropped. The judge must not take that for a
-  // scenario that wants none.
-  if (faults.drawn && s.faults == FaultsSpec{}) s.faults.random.emplace();
-  if (choice.adjust) choice.adjust(&s);
-  return s;
+  fixed.Restore(&s);
+  return {std::move(s)};
 }
 
 }  // namespace wringer::sim

@@ -15,7 +15,7 @@ namespace wringer::sim {
 
 // What the swarm has done to the faults of a seed.
 struct DrawnFaults {
-  bool drawn = false;  // false: the user has written them
+  bool drawn = false;  // false: the user has written [faults.random]
   std::optional<swarm::Aim> aim{};
 };
 
@@ -30,13 +30,10 @@ class BlackBoxSystem : public System {
   const Recorders& recorders() const override;
   NemesisFacts NemesisFactsOf(const Scenario& scenario) const override;
   // The first call for a scenario makes probe runs (probe.h). Not thread-safe.
-  Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
-                     const SwarmChoice& choice) const final;
+  SwarmDraw DrawSwarm(const FixedKeys& fixed, std::uint64_t seed,
+                      const SwarmChoice& choice) const final;
 
  protected:
-  // Undoes the settings that only fix what a seed would draw. The probe runs
-  // ignore them, so that they move no fault.
-  virtual void ResetWhatSeedsVary(const Scenario& base, Scenario* given) const;
   // The variants of a fault-free scenario whose sites the swarm strikes.
   virtual std::vector<Scenario> ProbesOf(const Scenario& scenario) const {
     return {scenario};

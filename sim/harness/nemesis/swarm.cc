@@ -121,7 +121,7 @@ std::vector<FaultSpec> DrawCuts(RandomStream random, const NemesisFacts& facts,
 // could not carry their load even without faults. What only POSIX allows,
 // and no default mount on Linux does, is `beyond` what programs must survive.
 void DrawDisk(std::uint64_t seed, bool beyond, const NemesisFacts& facts,
-              DiskSpec* disk) {
+              const FixedKeys& fixed, DiskSpec* disk) {
   using Device = DiskDevice;
   using FileSystem = FileSystemProfile;
   constexpr Device kDevices[] = {Device::kNvmeDatacenter, Device::kNvmeConsumer,
@@ -139,21 +139,12 @@ void DrawDisk(std::uint64_t seed, bool beyond, const NemesisFacts& facts,
     file_system = draw.Percent(70) ? FileSystem::kPosixStrict
                                    : FileSystem::kExt4Writeback;
   }
-  if (disk->device == DiskSpec{}.device) disk->device = device;
-  if (disk->file_system != DiskSpec{}.file_system) return;
+  disk->device = device;
+  if (fixed.Has("disk.file_system")) return;
   disk->file_system = file_system;
-  if (file_system == FileSystem::kCowLike &&
-      disk->after_fsync_error == DiskSpec{}.after_fsync_error) {
+  if (file_system == FileSystem::kCowLike) {
     disk->after_fsync_error = AfterFsyncError::kReverts;
   }
-}
-
-// A limit on availability, latency or throughput was set for the user's load
-// and hardware.
-bool LimitsPerformance(const ExpectSpec& expect) {
-  const ExpectSpec none;
-  return expect.availability != none.availability ||
-         expect.latency != none.latency || expect.throughput != none.throughput;
 }
 
 // With the same mix in every run, operations suppress each other's effects:
@@ -182,12 +173,14 @@ void SplitClients(const NemesisFacts& facts, WorkloadSpec* workload) {
   think = {0, (think.low + think.high) * factor};
 }
 
-void DrawLoad(std::uint64_t seed, const NemesisFacts& facts, Scenario* s) {
+void DrawLoad(std::uint64_t seed, const NemesisFacts& facts,
+              const FixedKeys& fixed, Scenario* s) {
   WorkloadSpec& workload = s->workload;
-  if (workload.clients == 0 || LimitsPerformance(s->expect)) return;
+  if (workload.clients == 0) return;
   swarm::Draw draw(seed, SwarmGroup::kWorkload);
   const Nanos length = s->run.length;
-  const bool may_change = facts.has_shared_load && length >= kSecond;
+  const bool may_change = facts.has_shared_load && length >= kSecond &&
+                          !fixed.Has("workload.changes");
   const bool bursts =
       draw.Percent(35) && may_change && workload.changes.empty();
   if (bursts) {
@@ -218,6 +211,7 @@ void DrawLoad(std::uint64_t seed, const NemesisFacts& facts, Scenario* s) {
   swarm::Draw mix(seed, SwarmGroup::kWorkload, 3);
   if (mix.Percent(35) && facts.has_shared_load)
     EmphasizeOneOperation(&mix, &workload.mix);
+  if (fixed.Has("workload.clients")) return;
   swarm::Draw clients(seed, SwarmGroup::kWorkload, 4);
   // A slow node blocks its clients, so it takes many to keep requests coming.
   // They share the pace of one client, and cost little.
@@ -227,7 +221,7 @@ void DrawLoad(std::uint64_t seed, const NemesisFacts& facts, Scenario* s) {
     workload.clients += *workload.pinned_clients;
   }
   if ((clients.Percent(25) || bursts) &&
-      workload.pinned_clients.value_or(0) == 0)
+      workload.pinned_clients.value_or(0) == 0 && !fixed.Has("workload.pace"))
     SplitClients(facts, &workload);
 }
 
@@ -259,39 +253,27 @@ FaultsSpec DrawFaults(std::uint64_t seed, bool beyond,
 
 }  // namespace
 
-Scenario DrawWorldSwarm(const Scenario& base, std::uint64_t seed,
-                        const SwarmChoice& choice) {
-  // The draws must fit the user's counts and times, so the settings are applied
-  // first. They are applied again in the end: a setting in a drawn table
-  // replaces only its own value.
-  Scenario s = base;
-  if (choice.adjust) choice.adjust(&s);
+Scenario DrawWorldSwarm(const FixedKeys& fixed, std::uint64_t seed,
+                        bool beyond) {
+  Scenario s = fixed.base();
   s.seed = seed;
-  if (base.network == NetworkSpec{} && !LimitsPerformance(s.expect)) {
-    s.network = DrawLinks({seed, Purpose("world-swarm.network")});
-  }
-  if (base.clocks == ClockSpec{}) {
-    RandomStream random(seed, Purpose("world-swarm.clocks"));
-    const Nanos offset = OneOf<Nanos>(&random, {0, 0, 50 * kMillisecond});
-    s.clocks.offset = {-offset, offset};
-  }
+  s.faults = {};
+  s.network = DrawLinks({seed, Purpose("world-swarm.network")});
+  s.network.links = fixed.base().network.links;
+  RandomStream random(seed, Purpose("world-swarm.clocks"));
+  const Nanos offset = OneOf<Nanos>(&random, {0, 0, 50 * kMillisecond});
+  s.clocks.offset = {-offset, offset};
   const NemesisFacts facts = SystemOf(s).NemesisFactsOf(s);
-  const DiskDevice device = s.disk.device;
-  if (facts.has_sites) DrawDisk(seed, choice.beyond, facts, &s.disk);
-  if (LimitsPerformance(s.expect)) s.disk.device = device;
-  if (base.faults == FaultsSpec{}) {
-    s.faults = DrawFaults(seed, choice.beyond, facts, s);
+  if (facts.has_sites) DrawDisk(seed, beyond, facts, fixed, &s.disk);
+  if (!fixed.base().faults.random)
+    s.faults = DrawFaults(seed, beyond, facts, s);
+  DrawLoad(seed, facts, fixed, &s);
+  fixed.Restore(&s);
+  if (s.network.order == MessageOrder::kFifo && !fixed.Has("network.reorder")) {
+    s.network.quality.reorder = 0;
   }
-  const WorkloadSpec given = s.workload;
-  DrawLoad(seed, facts, &s);
-  const WorkloadSpec drawn = s.workload;
-  if (choice.adjust) choice.adjust(&s);
-  // A number of clients or a pace from the command line leaves no room for more
-  // clients.
-  if (s.workload.clients != drawn.clients || s.workload.pace != drawn.pace) {
-    s.workload.clients = given.clients;
-    s.workload.pinned_clients = given.pinned_clients;
-    s.workload.pace = given.pace;
+  if (s.network.quality.reorder > 0 && !fixed.Has("network.order")) {
+    s.network.order = MessageOrder::kAny;
   }
   return s;
 }

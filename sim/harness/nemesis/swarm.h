@@ -6,15 +6,16 @@
 
 #include <cstdint>
 
+#include "sim/harness/system/fixed_keys.h"
 #include "sim/harness/system/system.h"
 
 namespace wringer::sim {
 
-// Draws only what `base` leaves at its default. Any number of nodes may be down
-// at once. With `choice.beyond`, disks may also fail, fill up, be corrupted and
-// be wiped. A pure function.
-Scenario DrawWorldSwarm(const Scenario& base, std::uint64_t seed,
-                        const SwarmChoice& choice);
+// Keeps the `fixed` keys, and leaves the written faults out. Any number of
+// nodes may be down at once. With `beyond`, disks may also fail, fill up, be
+// corrupted and be wiped. A pure function.
+Scenario DrawWorldSwarm(const FixedKeys& fixed, std::uint64_t seed,
+                        bool beyond);
 
 }  // namespace wringer::sim
 

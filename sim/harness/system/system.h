@@ -21,6 +21,7 @@
 
 namespace wringer::sim {
 
+class FixedKeys;   // sim/harness/system/fixed_keys.h
 class Deployment;  // sim/harness/deployment.h
 struct Testbed;
 struct RunOptions;  // sim/harness/run.h
@@ -60,10 +61,7 @@ struct SystemWords {
 // The user's options for the swarm.
 struct SwarmChoice {
   bool beyond = false;    // also more faults than the system must survive
-  std::string model{};    // one of SwarmNames::models; empty: any
-  std::string feature{};  // one of SwarmNames::features; empty: any
-  // Applies the user's settings. May be empty, and may be called several times.
-  std::function<void(Scenario*)> adjust{};
+  std::string feature{};  // one of System::features(); empty: any
   // If false, makes no probe run that depends on the seed. Only the triggers of
   // some faults then differ.
   bool probes = true;
@@ -71,9 +69,11 @@ struct SwarmChoice {
   std::set<std::string>* sites = nullptr;
 };
 
-struct SwarmNames {
-  std::vector<std::string> models;
-  std::vector<std::string> features;
+// One attempt to generate a run.
+struct SwarmDraw {
+  Scenario scenario;  // with the generated faults only
+  // A fixed key that does not fit the drawn values; empty if there is none.
+  std::string conflict{};
 };
 
 // A change of a scenario, as values of --set.
@@ -155,10 +155,22 @@ class System {
 
   // ---- its campaigns ----
   virtual NemesisFacts NemesisFactsOf(const Scenario& scenario) const = 0;
-  // The scenario of `seed`, generated from `base`. A pure function.
-  virtual Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
-                             const SwarmChoice& choice) const = 0;
-  virtual SwarmNames swarm_names() const { return {}; }
+  // The tables in which DrawSwarm may change settings; fuzz.vary names them.
+  virtual std::vector<Slice> FuzzableKeys() const {
+    return {"network", "disk", "clocks", "workload"};
+  }
+  // True if the setting describes the world around the system or its load, and
+  // not its design.
+  virtual bool IsEnvironment(Slice /*path*/) const { return true; }
+  // Draws the settings that are not `fixed`, and faults to add to the written
+  // ones. A pure function. See GenerateRun (sim/campaign/sweep), which calls
+  // it.
+  virtual SwarmDraw DrawSwarm(const FixedKeys& fixed, std::uint64_t seed,
+                              const SwarmChoice& choice) const = 0;
+  // Moves triggers to points that a probe run of the generated scenario
+  // reaches. Changes only the faults of the timeline from the index `first` on.
+  virtual void AimFaults(std::size_t /*first*/, Scenario*) const {}
+  virtual std::vector<std::string> features() const { return {}; }
   // False if no run of the scenario can reach this mark (coverage probe).
   virtual bool CanReach(const Scenario&, Slice /*mark*/) const { return false; }
 

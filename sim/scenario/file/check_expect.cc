@@ -1,6 +1,7 @@
 // Checks that [expect] can be met, and does not contradict itself.
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/suggest.h"
 #include "engine/settings/units.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/checks.h"
@@ -11,13 +12,7 @@ namespace {
 void CheckExpectedViolation(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const ExpectSpec& e = s.expect;
   constexpr Slice kPath = "expect.violation";
-  if (!e.violation) {
-    if (!e.also.empty()) {
-      diagnostics->Error("expect.also", "`also` requires `violation`",
-                         "set `violation` to the violation that must occur");
-    }
-    return;
-  }
+  if (!e.violation) return;
   if (s.regression) {
     diagnostics->Error(kPath,
                        "a scenario with [regression] cannot expect a violation",
@@ -67,6 +62,13 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("expect.availability", "`availability` requires `min`",
                        "add min = \"99%\"");
   }
+  for (const auto& [path, limit] :
+       {std::pair("expect.write_outage", e.write_outage),
+        std::pair("expect.read_outage", e.read_outage)}) {
+    if (limit < s.run.length) continue;
+    diagnostics->Error(path, "no outage can be longer than the run",
+                       "lower the limit, or raise run.length");
+  }
   if (e.throughput != unset.throughput && !e.throughput.min) {
     diagnostics->Error("expect.throughput", "`throughput` requires `min`",
                        "add min = 1000");
@@ -79,7 +81,7 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("expect.latency", "`latency` requires a limit",
                        "add p50, p99 or max: p99 = \"50ms\"");
   }
-  if (e.availability.min && e.availability.window > s.run.length) {
+  if (e.availability.window > s.run.length) {
     diagnostics->Error("expect.availability.window",
                        "the window is longer than the run",
                        "shorten the window, or raise run.length");
@@ -95,6 +97,23 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
 }
 
 }  // namespace
+
+void CheckFuzz(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  if (!s.fuzz) return;
+  const std::vector<Slice> tables = SystemOf(s).FuzzableKeys();
+  for (std::size_t i = 0; i < s.fuzz->vary.size(); ++i) {
+    const std::string& name = s.fuzz->vary[i];
+    if (absl::c_linear_search(tables, name)) continue;
+    diagnostics->Error(
+        absl::StrCat("fuzz.vary.", i),
+        absl::StrCat("fuzzing cannot vary `", name, "`"),
+        WithSuggestion(name, tables, "known: " + Listed(tables)));
+  }
+  if (absl::c_linear_search(s.fuzz->exclude, FaultKind::kHeal)) {
+    diagnostics->Error("fuzz.exclude", "heal only ends other faults",
+                       "exclude the type of those faults instead");
+  }
+}
 
 void CheckExpectations(const Scenario& s, DiagnosticsByPath* diagnostics) {
   CheckExpectedViolation(s, diagnostics);

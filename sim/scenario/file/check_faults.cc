@@ -150,12 +150,12 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
 bool NeedsLeader(const Target& target) {
   return target.kind == Target::Kind::kRole &&
          (target.role == Role::kLeader || target.role == Role::kOldLeader ||
-          target.role == Role::kFollowers);
+          target.role == Role::kFollowers || target.role == Role::kFollower);
 }
 
 bool IsOneNode(const Target& target) {
   constexpr Role kOne[] = {Role::kLeader, Role::kOldLeader, Role::kAny,
-                           Role::kConfigLeader};
+                           Role::kFollower, Role::kConfigLeader};
   return target.kind == Target::Kind::kNode ||
          (target.kind == Target::Kind::kRole &&
           absl::c_linear_search(kOne, target.role));

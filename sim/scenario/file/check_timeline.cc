@@ -153,7 +153,10 @@ void CheckHits(const Scenario& s, const std::vector<Outage>& outages,
   const NodeOutages by_node(outages);
   const std::vector<FaultSpec>& timeline = s.faults.timeline;
   for (std::size_t i = 0; i < timeline.size(); ++i) {
-    if (timeline[i].trigger.kind != FaultTrigger::Kind::kAt) continue;
+    if (timeline[i].trigger.kind != FaultTrigger::Kind::kAt ||
+        timeline[i].optional) {
+      continue;
+    }
     for (const Target& target : timeline[i].nodes) {
       if (target.kind != Target::Kind::kNode) continue;
       const Outage* outage = by_node.Covering(target.node, timeline[i], i);
@@ -238,37 +241,12 @@ void CheckPartitions(const Scenario& s, const FaultLimits& limits,
   }
 }
 
-// Warns if the scenario expects availability during an outage that stops all
-// reads or all writes.
-void CheckServed(const Scenario& s, const std::vector<Outage>& outages,
-                 DiagnosticsByPath* diagnostics) {
-  constexpr Nanos kNoticed = 1 * kSecond;
-  const AvailabilitySpec& expected = s.expect.availability;
-  const auto outage = absl::c_find_if(outages, [](const Outage& one) {
-    return IsReplica(one.node) && one.end - one.begin >= kNoticed;
-  });
-  if (!expected.min || expected.outside_faults || outage == outages.end()) {
-    return;
-  }
-  for (const bool reads : {true, false}) {
-    const InputError why = SystemOf(s).WhyOneStops(s, reads);
-    if (why.ok()) continue;
-    diagnostics->Warning(
-        absl::StrCat("faults.timeline.", outage->fault, ".node"),
-        absl::StrCat(why.message, ": ", reads ? "reads" : "writes",
-                     " fail while \"", s.faults.timeline[outage->fault].id,
-                     "\" keeps ", NodeName(outage->node), " down"),
-        why.help);
-  }
-}
-
 }  // namespace
 
 void CheckTimeline(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const std::vector<Outage> outages = OutagesOf(s.faults.timeline);
   // A capsule lists drawn faults, which nobody is to move.
   if (!diagnostics->IsWritten("capsule")) CheckHits(s, outages, diagnostics);
-  CheckServed(s, outages, diagnostics);
   if (s.faults.random) {
     const FaultLimits& limits = s.faults.random->at_most;
     CheckDown(s, limits, outages, diagnostics);

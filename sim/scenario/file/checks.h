@@ -18,6 +18,8 @@ void CheckZones(const Scenario& scenario, DiagnosticsByPath* diagnostics);
 void CheckWorld(const Scenario& scenario, DiagnosticsByPath* diagnostics);
 void CheckExpectations(const Scenario& scenario,
                        DiagnosticsByPath* diagnostics);
+void CheckFuzz(const Scenario& scenario, DiagnosticsByPath* diagnostics);
+
 // Checks each fault by itself: targets, triggers, ids.
 void CheckFaults(const Scenario& scenario, DiagnosticsByPath* diagnostics);
 // Checks faults against each other: which nodes are down at the same time, and

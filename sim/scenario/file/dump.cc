@@ -10,10 +10,15 @@ namespace wringer::sim {
 std::string DumpDifferences(const Scenario& scenario) {
   UseNodeNames(scenario);
   const settings::Table& table = SystemOf(scenario).table();
+  Scenario standard = *static_cast<const Scenario*>(table.defaults());
+  // A written mix has no default weights.
+  if (scenario.workload.mix != standard.workload.mix) {
+    standard.workload.mix = {.get = 0, .put = 0};
+  }
   // A reader may omit the format, but a file that we write must name it.
-  std::string out = absl::StrCat(
-      "format = ", scenario.format, "\n",
-      settings::DumpDifferences(table, &scenario, table.defaults()));
+  std::string out =
+      absl::StrCat("format = ", scenario.format, "\n",
+                   settings::DumpDifferences(table, &scenario, &standard));
   const ParseResult read = ParseScenario(out, "short form");
   return read.scenario == scenario ? out : DumpScenario(scenario);
 }

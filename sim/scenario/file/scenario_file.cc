@@ -11,6 +11,7 @@
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
 #include "engine/settings/passwords.h"
+#include "engine/settings/renamed_keys.h"
 #include "sim/harness/system/named_nodes.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/settings.h"
@@ -80,6 +81,7 @@ std::vector<CrossCheck> CrossChecks(const System& system) {
                /*reads_valid_faults=*/true},
               {CheckTimeline, {"run", "cluster", "faults"}},
               {CheckReach, {"run", "cluster", "network", "faults"}},
+              {CheckFuzz, {"fuzz"}},
               {CheckExpectations,
                {"run", "cluster", "replication", "expect", "regression"}}});
   return all;
@@ -105,6 +107,34 @@ void NameFaults(DocValue* document) {
     }
     row.entries.push_back({"id", row.span, DocValue::String(id, row.span)});
   }
+}
+
+// A mix in the file lists all operations, so the weights that it omits are 0.
+void CompleteMix(const settings::Table& top, DocValue* document) {
+  DocEntry* const workload = document->Find("workload");
+  DocEntry* const mix = workload ? workload->value.Find("mix") : nullptr;
+  const auto* const field = settings::FindField(top, "workload.mix");
+  if (mix == nullptr || field == nullptr || !mix->value.is_table()) return;
+  DocValue zero;
+  zero.kind = DocValue::Kind::kInteger;
+  zero.span = mix->value.span;
+  for (const Slice key : field->table().Keys()) {
+    if (mix->value.Find(key) != nullptr) continue;
+    mix->value.entries.push_back({std::string(key), zero.span, zero});
+  }
+}
+
+// Dumps and capsules of version 0.3 list the options of limits that they do not
+// set, with the defaults of that version.
+void DropUnusedLimits(ExpectSpec* expect) {
+  const auto drop = [](auto* limit, auto unused) {
+    unused.outside_faults = true;
+    if (*limit == unused) *limit = {};
+  };
+  drop(&expect->availability, AvailabilitySpec{.min = {}, .window = kSecond});
+  drop(&expect->latency, LatencySpec{});
+  drop(&expect->throughput, ThroughputSpec{});
+  drop(&expect->lag, LagSpec{});
 }
 
 // Reports and removes the keys that only other systems have, such as `guests`
@@ -210,7 +240,9 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
         DiagnosticsToShow(log, /*malformed=*/true, text, file, options);
     return result;
   }
+  settings::RenameKeys(&document, &log);
   RemoveKeysOfOtherSystems(*system, "", &document, &log);
+  CompleteMix(system->table(), &document);
   NameFaults(&document);
   for (std::size_t i = 0; i < options.settings.size(); ++i) {
     ApplySetting(system->table(), options.settings[i],
@@ -226,6 +258,7 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
     scenario.system = std::string(system->name());
   }
   system->SetDefaults(document, &scenario);
+  DropUnusedLimits(&scenario.expect);
   if (IsWritten(document, "network.regions")) {
     const Slice name = Locate(document, "network.regions").text;
     if (const Topology* regions = FindTopology(name)) {
@@ -239,6 +272,8 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
   }
   result.diagnostics = DiagnosticsToShow(log, malformed, text, file, options);
   if (!log.has_errors()) {
+    scenario.source = ScenarioSource(std::move(document), text, file,
+                                     options.settings, options.is_file);
     result.scenario = std::move(scenario);
   }
   return result;

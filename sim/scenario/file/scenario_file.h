@@ -29,6 +29,8 @@ struct ParseOptions {
   std::vector<std::string> settings;
   // False: checks each key by itself, but not whether the keys fit together.
   bool across = true;
+  // False: the text stands in for a file that the user did not give.
+  bool is_file = true;
 };
 
 struct ParseResult {

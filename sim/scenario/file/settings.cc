@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
+#include "engine/settings/renamed_keys.h"
 #include "sim/scenario/schema/schema.h"
 
 namespace wringer::sim {
@@ -149,9 +150,10 @@ void ApplySetting(const Table& top, Slice setting, std::uint32_t source,
                "for example --set replication.model=raft");
     return;
   }
-  const Slice key = setting.substr(0, equals);
   const Slice text = setting.substr(equals + 1);
-  const Span key_span{source, 1, 1, Length(key)};
+  const Span key_span{source, 1, 1, Length(setting.substr(0, equals))};
+  const std::string key =
+      settings::RenamePath(setting.substr(0, equals), key_span, log);
   const std::vector<Slice> path = absl::StrSplit(key, '.');
   const Goal goal = FindGoal(top, path);
   if (goal.field == nullptr) {

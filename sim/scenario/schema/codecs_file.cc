@@ -225,6 +225,25 @@ std::string ViolationCodec::Json(const Field&) {
   return JsonChoice(KnownViolations());
 }
 
+void FaultKindListCodec::Read(const DocValue& value, const Field& field,
+                              std::vector<FaultKind>* out, DiagnosticLog* log) {
+  const auto strings = ReadStrings(value, field, log);
+  if (!strings) return;
+  out->clear();
+  for (const DocValue* word : *strings) {
+    ChoiceCodec<FaultKind>::Read(*word, field, &out->emplace_back(), log);
+  }
+}
+std::optional<std::string> FaultKindListCodec::Write(
+    const std::vector<FaultKind>& value) {
+  std::vector<std::string> names;
+  for (const FaultKind kind : value) names.emplace_back(InfoOf(kind).name);
+  return QuotedList(names);
+}
+std::string FaultKindListCodec::Json(const Field&) {
+  return JsonStrings(NamesOf<FaultKind>().Built());
+}
+
 void ViolationListCodec::Read(const DocValue& value, const Field& field,
                               std::vector<std::string>* out,
                               DiagnosticLog* log) {

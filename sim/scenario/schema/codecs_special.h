@@ -42,6 +42,8 @@ struct StringListCodec : ConditionListCodec {
   static constexpr Slice kType = "list of strings";
 };
 WR_CODEC(MarkListCodec, std::vector<Mark>, "list of marks", false);
+WR_CODEC(FaultKindListCodec, std::vector<FaultKind>, "list of fault types",
+         false);
 WR_CODEC(MutantListCodec, std::vector<Mutant>, "list of mutants", false);
 WR_CODEC(ViolationCodec, std::string, "\"class/name\"", true);
 WR_CODEC(ViolationListCodec, std::vector<std::string>, "list of \"class/name\"",

@@ -37,6 +37,7 @@ void OnRoleCodec::Read(const DocValue& value, const Field& field,
   Role role = Role::kLeader;
   const std::size_t before = log->size();
   ChoiceCodec<Role>::Read(value, field, &role, log);
+  if (role == Role::kFollower) role = Role::kFollowers;
   if (role != Role::kLeader && role != Role::kFollowers &&
       log->size() == before) {
     log->Error(

@@ -33,6 +33,7 @@ const Table& CpuTable();
 const Table& WorkloadTable();
 const Table& FaultsTable();
 const Table& RandomFaultsTable();
+const Table& FuzzTable();
 const Table& ExpectTable();
 const Table& RegressionTable();
 const Table& CapsuleTable();

@@ -32,7 +32,8 @@ const Table& StoreMixTable() {
   using S = MixSpec;
   constexpr std::int64_t kMaxWeight = 1'000'000;
   static const Table kTable = InlineTable<S>(
-      "Relative weights of the operations.",
+      "Relative weights of the operations. If a file has this table, the "
+      "weights that it omits are 0.",
       {Value<Count32, &S::get>("get", "reads").Between(0, kMaxWeight),
        Value<Count32, &S::put>("put", "writes").Between(0, kMaxWeight),
        Value<Count32, &S::del>("delete",
@@ -109,13 +110,13 @@ const Table& StoreWorkloadTable() {
         Value<Maybe<Count32>, &WorkloadSpec::pinned_clients>(
             "pinned_clients",
             "number of clients that stay with one node even if their requests "
-            "fail (default: none, but the swarm may add some)",
+            "fail (default: none, but fuzzing may add some)",
             "3"));
     table.fields.push_back(
         Value<Maybe<SizeCodec>, &WorkloadSpec::max_value_size>(
             "max_value_size",
             "max size of the values written (default: a few bytes, or chosen "
-            "by the swarm for built-in clients)",
+            "by fuzzing for built-in clients)",
             "\"16KiB\"")
             .Between(0, kMaxValueSize));
     for (Field& field : table.fields) {
@@ -136,10 +137,10 @@ const Table& StoreWorkloadTable() {
 const Table& BlackBoxExpectTable() {
   using S = ExpectSpec;
   static const Table kTable = [] {
-    Table table =
-        Only(ExpectTable(),
-             {"consistency", "lost_acks", "sessions", "isolation", "staleness",
-              "violation", "also", "availability", "latency", "throughput"});
+    Table table = Only(ExpectTable(), {"consistency", "lost_acks", "sessions",
+                                       "isolation", "staleness", "violation",
+                                       "also", "availability", "write_outage",
+                                       "read_outage", "latency", "throughput"});
     table.fields.insert(
         std::ranges::find(table.fields, Slice("availability"), &Field::key),
         {Value<ChoiceCodec<MustServe>, &S::serves>(
@@ -165,7 +166,7 @@ const Table& BlackBoxTable() {
         Only(CommonTable(),
              {"format", "system", "name", "about", "tags", "seed", "run",
               "cluster", "network", "disk", "clocks", "workload", "faults",
-              "expect", "regression", "capsule"});
+              "expect", "fuzz", "regression", "capsule"});
     for (Field& field : table.fields) {
       if (field.key == "run") field.table = PlainRunTable;
       if (field.key == "workload") field.table = PlainWorkloadTable;

@@ -194,6 +194,11 @@ const std::vector<Field>& CommonFields() {
                                        "unset, it repeats until the load ends",
                                        "5")
           .Between(1, kMaxRepeats),
+      Value<FlagCodec, &S::optional>(
+          "optional",
+          "let the run pass even if this step does not happen; a refused "
+          "operator command is then not retried",
+          "true"),
   };
   return kFields;
 }
@@ -414,6 +419,21 @@ const Table& FaultTable() {
 }
 
 }  // namespace
+
+const Table& FuzzTable() {
+  using S = FuzzSpec;
+  static const Table kTable = Section<S>(
+      "Settings of `wringer fuzz`. Other commands ignore this table.",
+      {Value<TextListCodec, &S::vary>(
+           "vary",
+           "tables that fuzzing may vary although they are written, or belong "
+           "to the design",
+           "[\"workload\"]"),
+       Value<FaultKindListCodec, &S::exclude>(
+           "exclude", "fault types that fuzzing must not generate",
+           "[\"power-loss\"]")});
+  return kTable;
+}
 
 const Table& FaultsTable() {
   using S = FaultsSpec;

@@ -40,7 +40,8 @@ const Table& KeysTable() {
 const Table& MixTable() {
   using S = MixSpec;
   static const Table kTable = InlineTable<S>(
-      "Relative weights of the operations.",
+      "Relative weights of the operations. If a file has this table, the "
+      "weights that it omits are 0.",
       {Value<Count32, &S::get>("get", "reads").Between(0, 1'000'000),
        Value<Count32, &S::put>("put", "writes").Between(0, 1'000'000),
        Value<Count32, &S::del>("delete", "deletes").Between(0, 1'000'000),
@@ -99,9 +100,11 @@ const Table& LevelsTable() {
 const Table& AvailabilityTable() {
   using S = AvailabilitySpec;
   static const Table kTable = InlineTable<S>(
-      "Required percentage of successful operations in each time window.",
+      "Required share of the time, and of the operations, with successful "
+      "responses.",
       {Value<Maybe<ShareCodec>, &S::min>("min", "min success rate", "\"99%\""),
-       Value<DurationCodec, &S::window>("window", "window length")
+       Value<Maybe<DurationCodec>, &S::window>(
+           "window", "window length (default: the whole load)", "\"1s\"")
            .AtLeast(kMillisecond),
        Value<FlagCodec, &S::outside_faults>(
            "outside_faults", "ignore windows that overlap a fault")});
@@ -291,7 +294,7 @@ const Table& WorkloadTable() {
        Value<ChoiceCodec<ClientRoute>, &S::route>(
            "route", "node that a client tries first"),
        Value<ChoiceCodec<ClientPath>, &S::through>(
-           "through",
+           "protocol",
            "client interface (resp pipelines about 3 operations, so a closed "
            "loop generates more load)"),
        Value<DurationCodec, &S::timeout>("timeout", "timeout per attempt")
@@ -348,10 +351,7 @@ const Table& ExpectTable() {
            "otherwise",
            "\"safety/lost-ack\""),
        Value<ViolationListCodec, &S::also>(
-           "also",
-           "other violations that may accompany `violation`; anything else "
-           "still fails "
-           "the run",
+           "also", "violations that are permitted, but not required",
            "[\"safety/promise\"]"),
        Value<Maybe<DurationCodec>, &S::converges>(
            "converges", "max time for replicas to converge after the load",
@@ -361,6 +361,10 @@ const Table& ExpectTable() {
            "require the cluster to recover after the faults; if false, it may "
            "stay unavailable after more faults than the design tolerates"),
        SubTable<&S::availability>("availability", AvailabilityTable),
+       Value<Maybe<DurationCodec>, &S::write_outage>(
+           "write_outage", "max time without a successful write", "\"2s\""),
+       Value<Maybe<DurationCodec>, &S::read_outage>(
+           "read_outage", "max time without a successful read", "\"2s\""),
        SubTable<&S::latency>("latency", LatencyTable),
        SubTable<&S::throughput>("throughput", ThroughputTable),
        SubTable<&S::lag>("lag", LagTable),
@@ -478,6 +482,7 @@ const Table& CommonTable() {
        SubTable<&S::workload>("workload", WorkloadTable),
        SubTable<&S::faults>("faults", FaultsTable),
        SubTable<&S::expect>("expect", ExpectTable),
+       SubTable<&S::fuzz>("fuzz", FuzzTable),
        SubTable<&S::regression>("regression", RegressionTable),
        SubTable<&S::matrix>("matrix", MatrixTable),
        SubTable<&S::capsule>("capsule", CapsuleTable)});

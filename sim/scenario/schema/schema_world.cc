@@ -54,6 +54,13 @@ struct RegionsCodec {
   static std::string Json(const Field&) { return JsonChoice(Names()); }
 };
 
+Field ProfileField() {
+  Field field =
+      Whole<NetworkProfileCodec>("profile", "preset for the values below");
+  field.assign = settings::AssignMember<NetworkSpec, &NetworkSpec::profile>;
+  return field;
+}
+
 const Table& LinkTable() {
   using S = LinkSpec;
   static const Table kTable = InlineTable<S>(
@@ -100,7 +107,7 @@ const Table& NetworkTable() {
   static const Table kTable = Section<S>(
       "The simulated network. `profile` sets the defaults, and explicit keys "
       "override them.",
-      {Whole<NetworkProfileCodec>("profile", "preset for the values below"),
+      {ProfileField(),
        Whole<RegionsCodec>("regions",
                            "assign nodes and clients round-robin to three "
                            "regions, with published inter-region latencies",
@@ -225,7 +232,7 @@ const Table& CpuTable() {
        Value<DurationCodec, &S::apply>("apply", "CPU time per command applied")
            .Between(0, kSecond),
        Value<DurationCodec, &S::kib>(
-           "kib", "CPU time per KiB encoded, decoded or checksummed")
+           "per_kib", "CPU time per KiB encoded, decoded or checksummed")
            .Between(0, kSecond)});
   return kTable;
 }

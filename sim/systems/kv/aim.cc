@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/types/span.h"
 #include "engine/base/marks.h"
 #include "sim/harness/nemesis/sites.h"
 #include "sim/harness/runner.h"
@@ -123,8 +124,10 @@ const Site* DrawSite(const std::vector<Site>& sites, Kind kind,
 
 }  // namespace
 
-void AimAtReachedSites(std::uint64_t seed, Scenario* scenario) {
-  std::vector<FaultSpec>& timeline = scenario->faults.timeline;
+void AimAtReachedSites(std::uint64_t seed, std::size_t first_generated,
+                       Scenario* scenario) {
+  const auto timeline =
+      absl::MakeSpan(scenario->faults.timeline).subspan(first_generated);
   if (absl::c_none_of(timeline, NeedsAim)) return;
   swarm::Draw draw(seed, SwarmGroup::kSites, 2);
   const Nanos length = scenario->run.length;

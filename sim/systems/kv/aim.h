@@ -19,7 +19,8 @@ namespace wringer::sim {
 // Changes the triggers of faults that DrawSwarm has drawn. The result depends
 // only on the arguments, and not on the scenario's mutants. Makes no run if no
 // fault needs aiming.
-void AimAtReachedSites(std::uint64_t seed, Scenario* scenario);
+void AimAtReachedSites(std::uint64_t seed, std::size_t first_generated,
+                       Scenario* scenario);
 
 }  // namespace wringer::sim
 

@@ -1,5 +1,6 @@
 // Our database as a system under test. A program that links this library has it
 // as its default system.
+#include "absl/strings/match.h"
 #include "sim/harness/record/recorders.h"
 #include "sim/harness/system/system.h"
 #include "sim/systems/kv/aim.h"
@@ -122,25 +123,27 @@ class KvSystem final : public System {
   NemesisFacts NemesisFactsOf(const Scenario& scenario) const override {
     return swarm::FactsOf(scenario);
   }
-  Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
-                     const SwarmChoice& choice) const override {
-    Scenario drawn =
-        sim::DrawSwarm(base, seed,
-                       {.beyond = choice.beyond,
-                        .model = FindName<ReplicationModel>(choice.model),
-                        .feature = FindFeature(choice.feature),
-                        .adjust = choice.adjust});
-    if (choice.probes && base.faults == FaultsSpec{})
-      AimAtReachedSites(seed, &drawn);
-    return drawn;
+  std::vector<Slice> FuzzableKeys() const override {
+    return {"run",     "cluster", "storage", "wal",      "replication",
+            "network", "disk",    "clocks",  "workload", "workload.levels"};
   }
-  SwarmNames swarm_names() const override {
-    SwarmNames names;
-    for (const ReplicationModel model : AllModels()) {
-      names.models.emplace_back(NameOf(model));
-    }
-    for (const Feature& one : AllFeatures())
-      names.features.emplace_back(one.name);
+  bool IsEnvironment(Slice path) const override {
+    const Slice table = path.substr(0, path.find('.'));
+    return table == "network" || table == "disk" || table == "clocks" ||
+           (table == "workload" && !absl::StartsWith(path, "workload.levels."));
+  }
+  SwarmDraw DrawSwarm(const FixedKeys& fixed, std::uint64_t seed,
+                      const SwarmChoice& choice) const override {
+    return sim::DrawSwarm(
+        fixed, seed,
+        {.beyond = choice.beyond, .feature = FindFeature(choice.feature)});
+  }
+  void AimFaults(std::size_t first, Scenario* scenario) const override {
+    AimAtReachedSites(*scenario->seed, first, scenario);
+  }
+  std::vector<std::string> features() const override {
+    std::vector<std::string> names;
+    for (const Feature& one : AllFeatures()) names.emplace_back(one.name);
     return names;
   }
   bool CanReach(const Scenario& scenario, Slice mark) const override {

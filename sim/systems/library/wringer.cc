@@ -8,6 +8,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "sim/campaign/sweep/generated_run.h"
 #include "sim/cli/command_line.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/run_and_judge.h"
@@ -85,11 +86,20 @@ std::string Simulation::FirstFailure(std::uint64_t seeds,
   fiber::StackReserve stacks;
   std::string untested = "no seed was run";
   std::map<std::string, std::uint64_t> checks;
+  std::map<std::string, std::uint64_t> missed;  // runs, by the id of the step
+  if (sim::NeedsRunAsWritten(*base.scenario)) {
+    const std::string failure =
+        FailureText(sim::RunAndJudge({*base.scenario, only.value_or(1), "",
+                                      /*marks_over_all=*/true, &stacks}));
+    if (!failure.empty()) return "as written: " + failure;
+  }
   for (std::uint64_t i = 1; i <= (only ? 1 : seeds); ++i) {
     const std::uint64_t seed = only.value_or(i);
     again = absl::StrCat("repeat it with WRINGER_SEED=", seed, "\n");
-    const sim::Scenario drawn = system.DrawSwarm(*base.scenario, seed, {});
-    const sim::OneRun run{drawn, seed, again, /*marks_over_all=*/true, &stacks};
+    const sim::ParseResult drawn = sim::GenerateRun(*base.scenario, seed);
+    if (!drawn.ok()) return settings::Render(drawn.diagnostics);
+    const sim::OneRun run{*drawn.scenario, seed, again, /*marks_over_all=*/true,
+                          &stacks};
     const sim::RunRecord record = sim::RunAndJudge(run);
     const bool replays = i == 1 || i == seeds;
     if (replays && sim::RunAndJudge(run).digest != record.digest) {
@@ -101,6 +111,10 @@ std::string Simulation::FirstFailure(std::uint64_t seeds,
     const std::string failure = FailureText(record);
     if (!failure.empty()) {
       return absl::StrCat("seed ", seed, ": ", failure, "; ", again);
+    }
+    for (const auto& [id, why] : record.missed_steps) {
+      if (++missed[id] < (only ? 1 : seeds)) continue;
+      return absl::StrCat("step \"", id, "\" did not happen in any run: ", why);
     }
     if (!untested.empty()) untested = record.untested;
     for (const auto& [check, tested] : record.checks) checks[check] += tested;

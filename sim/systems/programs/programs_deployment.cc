@@ -286,7 +286,7 @@ std::string ProgramsDeployment::WhyNotStarted(NodeId node) const {
     return finished_jobs_.contains(node) ? "" : "did not exit with code 0";
   }
   if (!HasSaidReady(node)) {
-    return absl::StrCat("did not print \"", ready.says, "\" (ready.says)");
+    return absl::StrCat("did not print \"", ready.says, "\" (ready.log)");
   }
   if (ready.port != 0 && !IsListening(node, ready.port)) {
     return absl::StrCat("did not listen on port ", ready.port, " (ready.port)");
@@ -701,7 +701,8 @@ void ProgramsDeployment::NoteSparedNodes() {
     if (!row.role && RoleOf(row) == NodeRole::kDriver) {
       caveats.push_back("only network faults for " + names + " (no `run`)");
     } else if (!row.spare_from.empty()) {
-      caveats.push_back(absl::StrCat("`spare_from` protects ", names, " from ",
+      caveats.push_back(absl::StrCat("`exclude_faults` protects ", names,
+                                     " from ",
                                      absl::StrJoin(row.spare_from, ", ")));
     }
   }

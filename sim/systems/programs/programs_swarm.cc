@@ -176,17 +176,6 @@ void AddProcessKills(std::uint64_t seed, Scenario* s) {
 
 }  // namespace
 
-void ResetListedOptions(const Scenario& base, Scenario* given) {
-  for (OptionSpec& option : OptionsOf(given)) {
-    OptionSpec open = option;
-    open.value.reset();
-    if (option.value && absl::c_linear_search(option.values, *option.value) &&
-        absl::c_linear_search(Programs(base).options, open)) {
-      option = open;
-    }
-  }
-}
-
 std::vector<Scenario> ProbesWithOptions(Scenario s) {
   std::size_t count = 1;
   for (const OptionSpec& option : OptionsOf(&s)) {

@@ -10,9 +10,6 @@
 
 namespace wringer::sim {
 
-// Unsets each option that `base` leaves open, if its value is a listed one.
-void ResetListedOptions(const Scenario& base, Scenario* given);
-
 // See BlackBoxSystem::ProbesOf. Probe i has the i-th value of every option.
 std::vector<Scenario> ProbesWithOptions(Scenario scenario);
 

@@ -103,10 +103,11 @@ class ProgramsSystem final : public GuestSystem, public NamesNodes {
     return facts;
   }
 
-  void ResetWhatSeedsVary(const Scenario& base,
-                          Scenario* given) const override {
-    BlackBoxSystem::ResetWhatSeedsVary(base, given);
-    ResetListedOptions(base, given);
+  // `options` is not listed: only the values that it leaves open are drawn.
+  std::vector<Slice> FuzzableKeys() const override {
+    std::vector<Slice> keys = BlackBoxSystem::FuzzableKeys();
+    keys.insert(keys.end(), {"commands", "sync_before_load"});
+    return keys;
   }
   std::vector<Scenario> ProbesOf(const Scenario& scenario) const override {
     return ProbesWithOptions(scenario);

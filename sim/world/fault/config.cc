@@ -1,6 +1,7 @@
 // Injects operator commands. config: grants an epoch, or promotes a node.
 // membership: adds and removes nodes. split-shard, move-shard, merge-shard:
 // send a command to the directory of shards.
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "sim/world/fault/injector.h"
 
@@ -26,24 +27,45 @@ class ConfigInjector : public Injector {
         Note(context_.cluster->ChangeConfig(fault.config, node, fault.in_sync));
       }
     }
+    CheckGoal();
   }
 
   void End() override {}
-  FaultEffect effect() const override {
-    if (happened_ && !happened_()) {
-      return {
-          .count = 0, .text = "", .masked = told_ + ", but nothing changed"};
+  bool refused() const override { return done_ == 0 && !reached_; }
+
+  bool CheckGoal() override {
+    if (!reached_) {
+      reached_ = goals_.empty() ? done_ > 0
+                                : absl::c_all_of(goals_, [](const auto& holds) {
+                                    return holds();
+                                  });
     }
-    // Refused commands appear in the text, but only executed commands count as
-    // an effect.
-    if (done_ > 0) return {.count = done_, .text = told_, .masked = ""};
-    return {.count = 0, .text = "", .masked = told_};
+    return reached_ || done_ == 0;
+  }
+
+  FaultEffect effect() const override {
+    FaultEffect effect;
+    effect.missed = !reached_;
+    if (happened_ && !happened_()) {
+      effect.masked = told_ + ", but nothing changed";
+    } else if (done_ == 0) {
+      effect.masked = told_;
+    } else {
+      // Refused commands appear in the text, but are no effect.
+      effect.count = done_;
+      effect.text = told_;
+      if (!reached_ && !context_.fault->pinned.optional) {
+        effect.masked = told_ + ", but that never completed";
+      }
+    }
+    return effect;
   }
 
  private:
   void Note(const CommandResult& result) {
     if (result.done) ++done_;
     happened_ = result.happened;
+    if (result.goal_holds) goals_.push_back(result.goal_holds);
     absl::StrAppend(&told_, told_.empty() ? "" : ", ", result.text);
   }
 
@@ -51,6 +73,8 @@ class ConfigInjector : public Injector {
   std::uint64_t done_ = 0;
   std::string told_;  // results of all commands, executed or refused
   std::function<bool()> happened_;  // see CommandResult
+  std::vector<std::function<bool()>> goals_;
+  bool reached_ = false;  // all of them have held
 };
 
 }  // namespace

@@ -205,7 +205,8 @@ class FailingCalls : public DiskFault {
             Counted(calls.fired, "syscall"),
             hangs_ ? " never returned" : " failed",
             TurnedReadOnly() ? ", and the file system became read-only" : ""));
-    if (calls.matched == 0) effect.masked = "no matching syscall was made";
+    effect.missed = calls.matched == 0;
+    if (effect.missed) effect.masked = "no matching syscall was made";
     return effect;
   }
 
@@ -398,8 +399,10 @@ class DiskInjector : public Injector {
   FaultEffect effect() const override {
     FaultEffect all;
     all.masked = masked_;
+    all.missed = true;
     for (const auto& [node, fault] : hit_) {
       const FaultEffect one = fault->effect();
+      all.missed &= one.missed;
       all.count += one.count;
       all.silent_losses += one.silent_losses;
       all.lasted_longer = std::max(all.lasted_longer, one.lasted_longer);

@@ -286,7 +286,9 @@ bool FaultDriver::Matches(const FaultTrigger& trigger, NodeId node) const {
   // In a trigger, "any" matches every replica; Resolve would draw only one.
   if (trigger.node == Target::Of(Role::kAny)) return IsReplica(node);
   FaultSpec probe;
-  probe.nodes = {*trigger.node};
+  probe.nodes = {trigger.node == Target::Of(Role::kFollower)
+                     ? Target::Of(Role::kFollowers)
+                     : *trigger.node};
   const ResolvedFault wanted = Resolve(probe, *cluster_, OldLeader(), 0);
   return std::binary_search(wanted.nodes.begin(), wanted.nodes.end(), node);
 }
@@ -360,6 +362,28 @@ NodeId FaultDriver::OldLeader() const {
   return leader_hit_ != kNoNode ? leader_hit_ : cluster_->FormerLeader();
 }
 
+bool FaultDriver::TryCommand(std::size_t index) {
+  // Short compared with an election, so the command follows soon after it.
+  constexpr Nanos kRetryEvery = 20 * kMillisecond;
+  Fault& fault = faults_[index];
+  fault.injector =
+      NewInjector({cluster_, &fault.resolved, fault.key, &by_node_});
+  fault.injector->Begin();
+  if (!fault.injector->refused()) {
+    open_commands_.push_back(index);
+    return true;
+  }
+  if (fault.release) std::exchange(fault.release, nullptr)();
+  ScheduleFire(index, world_->now() + kRetryEvery);
+  return false;
+}
+
+void FaultDriver::CheckCommands() {
+  std::erase_if(open_commands_, [this](std::size_t index) {
+    return faults_[index].injector->CheckGoal();
+  });
+}
+
 void FaultDriver::Fire(std::size_t index) {
   Fault& fault = faults_[index];
   LedgerEntry& entry = ledger_.entries()[index];
@@ -376,6 +400,10 @@ void FaultDriver::Fire(std::size_t index) {
     fault.resolved.pinned.nodes = fault.spec.nodes;  // it can have no other
   }
   const NodeId leader = cluster_->Leader();
+  const bool inert = options_.inert == fault.spec.kind;
+  const bool required_command =
+      IsCommand(fault.spec.kind) && !fault.spec.optional && !inert;
+  if (required_command && !TryCommand(index)) return;
   if (leader != kNoNode && AimsAt(leader, aimed)) leader_hit_ = leader;
   entry.fault = fault.resolved.pinned;
   entry.nodes = fault.resolved.nodes;
@@ -385,10 +413,9 @@ void FaultDriver::Fire(std::size_t index) {
   entry.fired_at = world_->scenario_now();
   fault.state = State::kInForce;
   TraceFault("fault.fire", entry);
-  const bool inert = options_.inert == fault.spec.kind;
   if (fault.spec.kind == FaultKind::kHeal) {
     if (!inert) Heal(fault.spec, &entry);
-  } else {
+  } else if (!required_command) {
     fault.injector =
         inert ? NewInertInjector()
               : NewInjector({cluster_, &fault.resolved, fault.key, &by_node_});
@@ -461,10 +488,12 @@ const Ledger& FaultDriver::Audit() {
           is_call ? "; the next syscall was " : "; a thread was entering ",
           entry.interrupted);
     }
-    if (entry.effect.masked.empty() && entry.nodes.empty() &&
+    if (entry.fired && entry.nodes.empty() &&
         entry.fault.kind != FaultKind::kLink &&
         !IsShardFault(entry.fault.kind)) {
-      entry.effect.masked = "no node has that role";
+      entry.effect.missed = true;
+      if (entry.effect.masked.empty())
+        entry.effect.masked = "no node has that role";
     }
   }
   return ledger_;

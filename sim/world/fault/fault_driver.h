@@ -105,6 +105,10 @@ class FaultDriver {
   // False until Start.
   bool started() const { return started_; }
 
+  // Notes which operator commands have reached their goal. Call it regularly;
+  // it does not change the run.
+  void CheckCommands();
+
   // Updates the effects in the ledger; call it before reading them.
   const Ledger& Audit();
 
@@ -143,6 +147,9 @@ class FaultDriver {
   void Retire(Fault* fault);
   void ScheduleFire(std::size_t index, Nanos at);
   void Fire(std::size_t index);
+  // Gives an operator command that the run requires. If the cluster refuses it,
+  // schedules another attempt and returns false.
+  bool TryCommand(std::size_t index);
   void End(std::size_t index);
   void Heal(const FaultSpec& heal, LedgerEntry* entry);
   void TriggerDependents(FaultTrigger::Kind kind, const Fault& cause);
@@ -160,7 +167,8 @@ class FaultDriver {
   std::vector<std::size_t>
       by_event_[std::size_t(FaultEvent::kShardGranted) + 1];
   std::vector<std::size_t> by_mark_[kMaxMarks];
-  std::vector<std::size_t> by_text_;  // those that satisfy WatchesProgram
+  std::vector<std::size_t> by_text_;        // those that satisfy WatchesProgram
+  std::vector<std::size_t> open_commands_;  // given, but not yet completed
   bool waits_for_mark_ = false;
   bool waits_for_fault_ = false;  // some fault waits for another one
   bool started_ = false;

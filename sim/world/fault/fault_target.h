@@ -61,6 +61,9 @@ struct CommandResult {
   // Set if the command only asks for a change that the cluster makes later.
   // Returns true if the change, or a part of it, has happened by now.
   std::function<bool()> happened{};
+  // Returns true if the cluster is now in the state that the command asks for.
+  // Unset: it is as soon as the command is `done`.
+  std::function<bool()> goal_holds{};
 };
 
 class FaultTarget {

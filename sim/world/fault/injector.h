@@ -29,6 +29,12 @@ class Injector {
   virtual void End() = 0;
   // A node has died between Begin and End, by any fault.
   virtual void OnNodeDown(NodeId /*node*/) {}
+  // For an operator command. True if Begin has changed nothing, and the command
+  // is still to be carried out.
+  virtual bool refused() const { return false; }
+  // For an operator command. Notes whether its goal holds now. Returns true if
+  // it needs no further call.
+  virtual bool CheckGoal() { return true; }
   // What the fault has done so far.
   virtual FaultEffect effect() const = 0;
 

@@ -1,5 +1,7 @@
 #include "sim/world/fault/ledger.h"
 
+#include "absl/strings/str_cat.h"
+
 namespace wringer::sim {
 
 Slice FaultVerdictName(FaultVerdict verdict) {
@@ -21,6 +23,21 @@ const LedgerEntry* Ledger::Find(Slice id) const {
     if (Slice(entry.fault.id) == id) return &entry;
   }
   return nullptr;
+}
+
+std::vector<const LedgerEntry*> Ledger::EntriesOf(Slice id) const {
+  // The plan lists the repetitions "blip.2", "blip.3" right after "blip".
+  std::vector<const LedgerEntry*> found;
+  for (const LedgerEntry* entry = Find(id);
+       entry != nullptr && entry != entries_.data() + entries_.size();
+       ++entry) {
+    if (!found.empty() &&
+        entry->fault.id != absl::StrCat(id, ".", found.size() + 1)) {
+      break;
+    }
+    found.push_back(entry);
+  }
+  return found;
 }
 
 std::array<FaultTally, kFaultKindCount> Ledger::Tally() const {

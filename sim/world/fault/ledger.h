@@ -36,6 +36,9 @@ struct FaultEffect {
   // disk state by number (PowerLossChoice::state).
   std::uint64_t crash_states = 0;
   std::string masked;  // why some or all targets could not be hit
+  // The fault found no target, or was refused, and `masked` says so. It is not
+  // missed if its goal already held, like a crash of a node that is down.
+  bool missed = false;
 };
 
 enum class FaultVerdict : std::uint8_t {
@@ -69,6 +72,9 @@ struct LedgerEntry {
   bool instantaneous = false;
   FaultEffect effect;
 
+  // True if the step was applied, or its goal already held.
+  bool happened() const { return fired && !effect.missed; }
+
   FaultVerdict verdict() const {
     if (!fired) return FaultVerdict::kPlanned;
     if (effect.count > 0) return FaultVerdict::kEffective;
@@ -89,6 +95,9 @@ class Ledger {
   std::vector<LedgerEntry>& entries() { return entries_; }
   const std::vector<LedgerEntry>& entries() const { return entries_; }
   const LedgerEntry* Find(Slice id) const;
+
+  // The entries of the timeline's step `id`: one for each repetition.
+  std::vector<const LedgerEntry*> EntriesOf(Slice id) const;
 
   // Indexed by FaultKind.
   std::array<FaultTally, kFaultKindCount> Tally() const;

@@ -171,6 +171,7 @@ class Nemesis {
     FaultSpec fault;
     fault.id = absl::StrCat(NameOf(family.kind), "-r", slot);
     fault.kind = family.kind;
+    fault.optional = true;
     fault.trigger.kind = FaultTrigger::Kind::kAt;
     fault.trigger.at = at;
     const Nanos length = DrawIn(family.common->duration, &random);
@@ -364,6 +365,7 @@ class Nemesis {
         return config ? 1 : 0;
       case Role::kLeader:
       case Role::kOldLeader:
+      case Role::kFollower:
       case Role::kAny:
         return config ? 0 : 1;
       case Role::kMinority:

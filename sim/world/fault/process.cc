@@ -281,6 +281,7 @@ class KillProcessInjector : public Injector {
           RandomKey(context_.key, Purpose("fault.process"), node.value()));
       if (victim.empty()) {
         Mask(node, " had no such process");
+        missed_ = true;
       } else {
         victims_.push_back(std::move(victim));
       }
@@ -292,12 +293,14 @@ class KillProcessInjector : public Injector {
             .text = victims_.empty()
                         ? ""
                         : "killed " + absl::StrJoin(victims_, ", "),
-            .masked = masked_};
+            .masked = masked_,
+            .missed = missed_ && victims_.empty()};
   }
 
  private:
   InjectorContext context_;
   std::vector<std::string> victims_;
+  bool missed_ = false;  // a running node had no such process
 };
 
 }  // namespace

@@ -113,6 +113,20 @@ class Resolver {
     return ResolveRole(target.role);
   }
 
+  // A random replica that `fits`, and that the fault does not name elsewhere.
+  template <typename Predicate>
+  Nodes DrawOne(Predicate fits) {
+    Nodes candidates = undrawn_;
+    while (!candidates.empty()) {
+      const Nodes one = Choose(candidates, 1, &random_);
+      std::erase(candidates, one.front());
+      if (!fits(one.front())) continue;
+      std::erase(undrawn_, one.front());
+      if (!Contains(reserved_, one.front())) return one;
+    }
+    return {};
+  }
+
   Nodes ResolveRole(Role role) {
     const Nodes& replicas = replicas_;
     const NodeId leader = cluster_.Leader();
@@ -130,14 +144,13 @@ class Resolver {
       case Role::kMinority:
         if (replicas.empty()) return {};
         return Choose(replicas, (replicas.size() - 1) / 2, &random_);
-      case Role::kAny: {
-        while (!undrawn_.empty()) {
-          const Nodes one = Choose(undrawn_, 1, &random_);
-          std::erase(undrawn_, one.front());
-          if (!Contains(reserved_, one.front())) return one;
-        }
-        return {};
-      }
+      case Role::kFollower:
+        if (!cluster_.HasRoles()) return {};
+        return DrawOne([&](NodeId node) {
+          return node != leader && cluster_.Up(node) && !cluster_.Paused(node);
+        });
+      case Role::kAny:
+        return DrawOne([](NodeId) { return true; });
       case Role::kAll:
         return replicas;
       case Role::kClients:

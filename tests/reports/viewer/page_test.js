@@ -236,7 +236,7 @@ test('a comparison: what is needed decides, and a number leads to its worst run'
   assert.ok(await lossless.isChecked(), 'a lost write is never recommended by default');
   await lossless.uncheck();
   assert.match(await best.textContent(), /^async/);
-  await page.getByLabel('Metric to rank by').selectOption('can_write');
+  await page.getByLabel('Metric to rank by').selectOption('write_availability');
   assert.match(await best.textContent(), /^semi-sync/, 'the recommended design wins a tie');
   await page.getByLabel('Metric to rank by').selectOption('write_p50');
   await lossless.check();

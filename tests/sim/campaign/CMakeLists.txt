@@ -24,7 +24,7 @@ wringer_test(
     situations_test.cc
     swarm_test.cc
   DEPS
-    sim_kv_doctor sim_campaign
+    sim_kv_doctor sim_campaign sim_sweep
     sim_scenario
     SQLite::SQLite3
   LABEL sim)

@@ -172,7 +172,7 @@ INSTANTIATE_TEST_SUITE_P(Materialise, EveryFeature,
 
 TEST(Materialise, ListsRunsOfTheSwarmExactly) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
-    const Scenario scenario = DrawSwarm(Scenario{}, seed);
+    const Scenario scenario = DrawSwarm(seed);
     const RunResult drawn = RunWhole(scenario, seed);
     const Scenario listed = Listed(scenario, drawn);
     const RunResult again = RunWhole(WithoutUnusedOptions(listed), seed);
@@ -181,7 +181,7 @@ TEST(Materialise, ListsRunsOfTheSwarmExactly) {
 }
 
 TEST(Materialise, ListsPlannedFaultsWithoutTheOperations) {
-  const Scenario scenario = DrawSwarm(Scenario{}, 3);
+  const Scenario scenario = DrawSwarm(3);
   const Scenario listed = WithPlannedFaults(scenario, 3);
   EXPECT_FALSE(listed.faults.random);
   EXPECT_TRUE(listed.workload.script.empty());

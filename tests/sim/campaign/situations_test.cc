@@ -70,7 +70,7 @@ void ExpectSeen(const Drawn& drawn, const Seen& seen, std::size_t least,
   int runs = 0;
   bool found = false;
   for (std::uint64_t seed = 1; seed <= kPlans; ++seed) {
-    const Scenario scenario = DrawSwarm(Scenario{}, seed, options);
+    const Scenario scenario = DrawSwarm(seed, options);
     if (!drawn(scenario)) continue;
     ++count;
     if (found || runs == kMaxRuns) continue;

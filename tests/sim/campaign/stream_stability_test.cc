@@ -76,7 +76,7 @@ RunResult RunUntil(const Scenario& scenario, std::uint64_t seed, Nanos until) {
 TEST(StreamStability, WithoutAFamilyARunIsTheSameUntilThatWouldHaveActed) {
   std::uint64_t compared = 0;
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    const Scenario all = DrawSwarm(Scenario{}, seed, {});
+    const Scenario all = DrawSwarm(seed, {});
     if (!all.faults.random) continue;
     Scenario rest = all;
     Silence(seed % 4, &*rest.faults.random);

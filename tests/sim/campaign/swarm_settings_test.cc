@@ -57,7 +57,7 @@ const std::map<std::string, std::set<std::string>>& DrawnValues() {
   static const auto kValues = [] {
     std::map<std::string, std::set<std::string>> values;
     for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
-      for (const auto& [key, value] : SettingsOf(DrawSwarm(Scenario{}, seed)))
+      for (const auto& [key, value] : SettingsOf(DrawSwarm(seed)))
         values[key].insert(value);
     }
     return values;
@@ -88,7 +88,7 @@ TEST(SwarmSettings, EachIsVariedOrHasAReason) {
       {{"cluster.restart_halted", "the liveness phase restarts halted nodes"},
        {"cluster.zones", "zones only name nodes for placement and faults"},
        {"cpu.apply", kSlowCpu},
-       {"cpu.kib", kSlowCpu},
+       {"cpu.per_kib", kSlowCpu},
        {"cpu.message", kSlowCpu},
        {"disk.capacity", "the fault disk-full fills a disk of any size"},
        {"network.links", "link faults change single links"},

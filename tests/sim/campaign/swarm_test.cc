@@ -7,6 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "sim/campaign/sweep/drawn_run.h"
+#include "sim/campaign/sweep/generated_run.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/random_kinds.h"
@@ -21,7 +23,18 @@ namespace {
 
 constexpr std::uint64_t kDraws = 1'000;
 
-Scenario Drawn(std::uint64_t seed) { return DrawSwarm(Scenario{}, seed); }
+Scenario Drawn(std::uint64_t seed) { return DrawSwarm(seed); }
+
+// The run that `wringer fuzz` without a file generates for these values of
+// --set.
+Scenario DrawnWith(const std::vector<std::string>& settings,
+                   std::uint64_t seed) {
+  const ParseResult base = LoadSwarm("", settings);
+  WR_CHECK_MSG(base.ok(), Render(base.diagnostics));
+  const ParseResult run = GenerateRun(*base.scenario, seed, {.probes = false});
+  WR_CHECK_MSG(run.ok(), Render(run.diagnostics));
+  return *run.scenario;
+}
 
 TEST(Swarm, TheSameSeedDrawsTheSameScenario) {
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
@@ -34,7 +47,7 @@ TEST(Swarm, EveryDrawnScenarioPassesTheChecks) {
     SwarmOptions options;
     options.beyond = beyond;
     for (std::uint64_t seed = 1; seed <= 2 * kDraws; ++seed) {
-      const Scenario drawn = DrawSwarm(Scenario{}, seed, options);
+      const Scenario drawn = DrawSwarm(seed, options);
       const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
       ASSERT_TRUE(parsed.ok())
           << seed << "\n"
@@ -57,62 +70,25 @@ TEST(Swarm, MoreThanHalfOfTheClientsCanHaveASession) {
   EXPECT_GT(scarce, 0) << "no scenario evicts sessions";
 }
 
-// As by `--set cluster.groups=2`. The drawn orders may name other groups, and
-// not every drawn design can have several.
-TEST(Swarm, ADrawnScenarioWithOtherGroupsPassesTheChecks) {
-  SwarmOptions options;
-  options.model = ReplicationModel::kRaft;
-  options.adjust = [](Scenario* s) { Kv(s->cluster).groups = 2; };
-  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    const Scenario drawn = DrawSwarm(Scenario{}, seed, options);
+// The drawn commands may name other groups, and not every drawn design can have
+// several.
+TEST(Swarm, DrawsAreRepeatedUntilTheyFitASetting) {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    const Scenario drawn = DrawnWith({"cluster.groups=2"}, seed);
     const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
     ASSERT_TRUE(parsed.ok()) << seed << parsed.diagnostics.back().message;
-    EXPECT_TRUE(Kv(drawn.cluster).groups == 1 || SyncsBeforeAck(Kv(drawn).wal))
+    EXPECT_EQ(Kv(drawn.cluster).groups, 2u) << seed;
+    EXPECT_TRUE(SyncsBeforeAck(Kv(drawn).wal)) << seed;
+  }
+}
+
+TEST(Swarm, ASettingChangesNoOtherDraw) {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    Scenario all = DrawnWith({"disk.capacity=8GiB"}, seed);
+    all.disk.page_cache = 7 * kMiB;
+    ASSERT_EQ(DrawnWith({"disk.capacity=8GiB", "disk.page_cache=7MiB"}, seed),
+              all)
         << seed;
-  }
-}
-
-// Expects that a base whose `part` is `value` changes only that part, and the
-// load, which must fit it.
-void ExpectNoOtherChange(const auto& part, const auto& value) {
-  Scenario base;
-  std::invoke(part, base) = value;
-  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    const Scenario all = Drawn(seed);
-    Scenario rest = DrawSwarm(base, seed);
-    ASSERT_NE(rest, all) << seed;
-    std::invoke(part, rest) = std::invoke(part, all);
-    rest.workload.pace = all.workload.pace;
-    rest.workload.timeout = all.workload.timeout;
-    rest.workload.changes = all.workload.changes;
-    ASSERT_EQ(rest, all) << seed;
-  }
-}
-
-TEST(Swarm, APartThatTheBaseSetsChangesNoOtherDraw) {
-  Scenario set;
-  set.network.quality.loss = 1;
-  ExpectNoOtherChange(&Scenario::network, set.network);
-  Kv(set).storage.scrub = 77 * kSecond;
-  ExpectNoOtherChange([](auto& s) -> auto& { return Kv(s).storage; },
-                      Kv(set).storage);
-  set.disk.torn_garbage = 1;
-  ExpectNoOtherChange(&Scenario::disk, set.disk);
-}
-
-TEST(Swarm, AStatedSessionLimitStays) {
-  Scenario base;
-  Kv(base.cluster).sessions = 500;
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    EXPECT_EQ(Kv(DrawSwarm(base, seed).cluster).sessions, 500u) << seed;
-  }
-}
-
-TEST(Swarm, AStatedWalStays) {
-  Scenario base;
-  Kv(base).wal = WalOptions{};
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    EXPECT_EQ(Kv(DrawSwarm(base, seed)).wal, Kv(base).wal) << seed;
   }
 }
 
@@ -128,12 +104,27 @@ TEST(Swarm, DirectIoIsDrawnOnlyWithoutAHardDisk) {
   EXPECT_TRUE(direct.contains(DiskDevice::kCloudVolume));
 }
 
-TEST(Swarm, DirectIoOfTheBaseStaysOnAHardDisk) {
-  Scenario base;
-  Kv(base).storage.lsm.direct_io = true;
+TEST(Swarm, WrittenDirectIoGetsNoHardDisk) {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    EXPECT_TRUE(Kv(DrawSwarm(base, seed)).storage.lsm.direct_io) << seed;
+    const Scenario s =
+        DrawnWith({"storage.engine=lsm", "storage.lsm.direct_io=true"}, seed);
+    EXPECT_TRUE(Kv(s).storage.lsm.direct_io) << seed;
+    EXPECT_NE(s.disk.device, DiskDevice::kHdd7200) << seed;
   }
+}
+
+TEST(Swarm, GeneratedDriftStaysWithinTheBoundOfAWrittenLease) {
+  const ParseResult base = ParseScenario(
+      "name = 'x'\nreplication.model = 'raft'\nworkload.levels.read = 'lease'",
+      "base");
+  int drifting = 0;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    const Scenario s =
+        *GenerateRun(*base.scenario, seed, {.probes = false}).scenario;
+    EXPECT_EQ(MayViolate(s, {FaultKind::kClockDrift}) & kLin, 0) << seed;
+    drifting += s.clocks.drift.high > 0;
+  }
+  EXPECT_GT(drifting, 50);
 }
 
 TEST(Swarm, EveryModelWithReplicasLosesDisks) {
@@ -230,7 +221,7 @@ TEST(Swarm, LostWritesGoBeyondTheContractAndShowAfterAPowerLoss) {
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
     Nanos end = 0;
     Nanos unplugged = 0;
-    const Scenario drawn = DrawSwarm(Scenario{}, seed, options);
+    const Scenario drawn = DrawSwarm(seed, options);
     for (const FaultSpec& fault : drawn.faults.timeline) {
       const bool loses = fault.kind == FaultKind::kLostWrite;
       if (loses) end = fault.trigger.at + fault.duration->high;
@@ -246,29 +237,12 @@ TEST(Swarm, LostWritesGoBeyondTheContractAndShowAfterAPowerLoss) {
   EXPECT_GT(lost, kDraws / 50);
 }
 
-TEST(Swarm, WhatTheBaseStatesStays) {
-  Scenario base;
-  base.cluster.nodes = 5;
-  base.workload.clients = 3;
-  base.faults.random.emplace().crash.weight = 7;
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    SwarmOptions options;
-    options.model = ReplicationModel::kQuorum;
-    const Scenario drawn = DrawSwarm(base, seed, options);
-    EXPECT_EQ(drawn.cluster.nodes, 5u);
-    EXPECT_EQ(drawn.workload.clients, 3u);
-    EXPECT_EQ(Kv(drawn).replication.model, ReplicationModel::kQuorum);
-    EXPECT_EQ(drawn.faults.random->crash.weight, 7u);
-  }
-}
-
 TEST(Swarm, FaultsAndLinksOfTheBaseFitEveryDrawnDesign) {
   for (
       const Slice tables : {
-          R"(cluster.config_service = "raft"
-           faults.timeline = [
-             { id = "config", at = "1s", do = "crash", node = "m1" },
-             { id = "h", at = "2s", do = "heal", faults = ["config"] }])",
+          R"(faults.timeline = [
+             { id = "third", at = "1s", do = "crash", node = "n3" },
+             { id = "h", at = "2s", do = "heal", faults = ["third"] }])",
           R"(faults.timeline = [
              { id = "a", at = "1s", do = "link", between = ["c8", "n3"], hold = true },
              { id = "b", at = "8s", do = "partition", from = "n1", to = "n3" }])",
@@ -281,30 +255,31 @@ TEST(Swarm, FaultsAndLinksOfTheBaseFitEveryDrawnDesign) {
            network.links = [{ between = ["zone:east", "zone:west"], loss = "1%" }])",
           R"(network.links = [{ between = ["n1", "n3"], loss = "1%" }])",
       }) {
-    const ParseResult base = ParseScenario(
-        absl::StrCat("format = 1\nname = \"base\"\n", tables), "base");
+    const ParseResult base =
+        ParseScenario(absl::StrCat("name = 'base'\nfuzz.vary = ['cluster', "
+                                   "'replication', 'workload']\n",
+                                   tables),
+                      "base");
     ASSERT_TRUE(base.ok()) << Render(base.diagnostics);
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-      const Scenario drawn = DrawSwarm(*base.scenario, seed);
+      const ParseResult run =
+          GenerateRun(*base.scenario, seed, {.probes = false});
+      ASSERT_TRUE(run.ok()) << tables << seed << Render(run.diagnostics);
+      const Scenario& drawn = *run.scenario;
       const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
       ASSERT_TRUE(parsed.ok()) << seed << Render(parsed.diagnostics);
-      for (const FaultSpec& fault : drawn.faults.timeline) {
-        EXPECT_TRUE(fault.id != "config" || !IsReplica(fault.nodes[0].node));
-      }
+      const std::vector<FaultSpec>& written = base.scenario->faults.timeline;
+      EXPECT_TRUE(std::equal(written.begin(), written.end(),
+                             drawn.faults.timeline.begin()));
     }
   }
 }
 
 TEST(Swarm, AShortRunHasItsFaultsWithinIt) {
-  Scenario base;
-  base.expect.converges = kMillisecond;  // must not apply to the drawn design
-  ExpectSpec own;
-  own.survives = false;
-  for (const Nanos length : {kMillisecond, 200 * kMillisecond}) {
-    base.run.length = length;
-    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
-      const Scenario drawn = DrawSwarm(base, seed, SwarmOptions{});
-      EXPECT_EQ(drawn.expect, own);
+  for (const Nanos length : {50 * kMillisecond, 200 * kMillisecond}) {
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+      const Scenario drawn =
+          DrawnWith({absl::StrCat("run.length=", length, "ns")}, seed);
       for (const FaultSpec& fault : drawn.faults.timeline) {
         if (fault.trigger.kind != FaultTrigger::Kind::kAt) continue;
         EXPECT_GE(fault.trigger.at, 0) << seed << " " << fault.id;
@@ -328,7 +303,7 @@ TEST(Swarm, AKindTheDesignDoesNotSurviveIsLeftOutUnlessBeyond) {
   bool beyond_has_one = false;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
     EXPECT_FALSE(HasDeadlyKind(Drawn(seed))) << seed;
-    beyond_has_one |= HasDeadlyKind(DrawSwarm(Scenario{}, seed, options));
+    beyond_has_one |= HasDeadlyKind(DrawSwarm(seed, options));
   }
   EXPECT_TRUE(beyond_has_one);
 }
@@ -365,7 +340,7 @@ TEST(Swarm, EveryFeatureIsValidWithEveryModel) {
       options.model = model;
       options.feature = &feature;
       for (std::uint64_t seed = 1; seed <= 5; ++seed) {
-        const Scenario drawn = DrawSwarm(Scenario{}, seed, options);
+        const Scenario drawn = DrawSwarm(seed, options);
         const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
         ASSERT_TRUE(parsed.ok()) << feature.name << Render(parsed.diagnostics);
       }
@@ -377,7 +352,7 @@ TEST(Swarm, ALongFaultOutlastsTheRecoveryTime) {
   SwarmOptions options;
   options.feature = FindFeature("long-fault");
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    const Scenario s = DrawSwarm(Scenario{}, seed, options);
+    const Scenario s = DrawSwarm(seed, options);
     ASSERT_EQ(s.faults.timeline.size(), 1u) << seed;
     const FaultSpec& fault = s.faults.timeline.front();
     EXPECT_GT(fault.duration->low, RecoveryTimeOf(s, /*silent=*/2) + kSecond);
@@ -386,12 +361,10 @@ TEST(Swarm, ALongFaultOutlastsTheRecoveryTime) {
 }
 
 TEST(Swarm, AnOpenLoadFitsAHardDisk) {
-  Scenario base;
-  base.disk.device = DiskDevice::kHdd7200;
-  Kv(base).wal.sync = SyncPolicy::kEvery;
-  Kv(base).wal.segment = 1 * kMiB;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    EXPECT_LT(DrawSwarm(base, seed).workload.pace.per_second, 60u) << seed;
+    const Scenario s =
+        DrawnWith({"disk.device=hdd-7200", "wal.sync=every"}, seed);
+    EXPECT_LT(s.workload.pace.per_second, 60u) << seed;
   }
 }
 

@@ -54,6 +54,7 @@ foreach(
   causes
   stories
   first_steps
+  fuzz
   guides
   histories
   one_failure

@@ -119,7 +119,7 @@ class Sweeps(house.InScratch):
         _, summary = self.sweep_json(self.folder, self.tiny, "--seeds", "1..3")
         self.assertEqual(summary["runs"], 3)
 
-    def test_a_fault_that_never_fires_fails_the_sweep(self):
+    def test_a_fault_that_never_fires_makes_the_sweep_inconclusive(self):
         path = self.write("waits.toml", house.TINY + """[faults]
 timeline = [
   { id = "late", when = { event = "write-acked", count = 1000000 }, do = "crash", node = "n1", for = "1s" },
@@ -127,8 +127,8 @@ timeline = [
 ]
 """)
         done = self.sweep(path, "--seeds", "1..2")
-        self.assertEqual(done.returncode, 6, done.stdout + done.stderr)
-        self.assertIn("late was planned, but never fired", done.stdout)
+        self.assertEqual(done.returncode, 4, done.stdout + done.stderr)
+        self.assertIn('step "late" happened in 0 of 2 runs', done.stdout)
 
     def test_a_sweep_counts_the_runs_of_each_waiver(self):
         done = self.sweep("tests/testdata/cases/waits-for-its-operator.toml", "--seeds", "1..2", "-v")

@@ -17,7 +17,7 @@ namespace {
 TEST(Loads, AreWhatNobodyCanChoose) {
   for (const char* load :
        {"workload.clients", "workload.keys.count", "workload.mix.get",
-        "workload.pace", "workload.through", "faults.random", "clocks.drift",
+        "workload.pace", "workload.protocol", "faults.random", "clocks.drift",
         "run.length"}) {
     EXPECT_TRUE(sim::IsLoad(load)) << load;
   }

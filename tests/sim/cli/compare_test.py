@@ -328,7 +328,7 @@ class Cases(house.InScratch):
             self.tiny, "--seeds", "1", "--set", "run.length=2s", "--set", "replication.model=quorum",
             "--set", "cluster.nodes=5", "--set", "workload.retries=0", "--set", "workload.clients=32",
             "--set", 'faults.timeline.f={at="50ms",do="crash",node="n2",for="1900ms"}',
-            "--where", "can_write>=70%", "--axis", "replication.quorum.w=2,3")
+            "--where", "write_availability>=70%", "--axis", "replication.quorum.w=2,3")
         self.assertEqual([cell["eligible"] for cell in data["cells"]], [True, False])
 
     def test_a_design_is_not_fast_because_its_slow_writes_time_out(self):
@@ -371,7 +371,7 @@ class Cases(house.InScratch):
         shown = house.wringer(*shlex.split(command[1]), "--no-keep").stdout
         self.assertRegex(shown, rf"writes lost +{data['cells'][0]['values']['lost_acks'][0]} of ")
         # So does a guarantee of [expect] that is broken only after the load.
-        _, data = compare(*args, "--set", "expect.consistency=linearizable", "--where", "can_write>0")
+        _, data = compare(*args, "--set", "expect.consistency=linearizable", "--where", "write_availability>0")
         self.assertEqual([bool(cell["unmet"]) for cell in data["cells"]], [True, False])
 
     def test_raft_with_two_voters_is_riskier(self):
@@ -381,7 +381,7 @@ class Cases(house.InScratch):
         self.assertRegex(data["riskier"][0], "^nodes 2 may stay down permanently")
 
     def test_a_design_that_no_fault_hit_does_not_win_without_a_remark(self):
-        _, data = compare(self.tiny, "--seeds", "6", "--set", "run.length=600ms", "--best", "can_write",
+        _, data = compare(self.tiny, "--seeds", "6", "--set", "run.length=600ms", "--best", "write_availability",
                           "--set", 'faults.timeline.a={at="400ms",do="crash",node="leader",for="100ms"}',
                           "--axis", "replication.model=raft,quorum")
         self.assertIn("The faults had no effect on quorum", data["head"])
@@ -508,7 +508,7 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
             "--set", "replication.raft.election=1s..2s", "--set", "run.length=4s",
             "--set", "workload.keys.count=64", "--set", "workload.pace=closed 10ms",
             "--set", "workload.timeout=3s")
-        self.assertGreater(min(data["cells"][0]["values"]["can_write"]), 950_000)
+        self.assertGreater(min(data["cells"][0]["values"]["write_availability"]), 950_000)
 
     def test_a_distant_client_with_few_calls_is_no_outage(self):
         path = self.write("far.toml", """name = "far"
@@ -517,11 +517,11 @@ network.regions = "three-continents"
 workload = { clients = 3, pace = "closed 1ms" }
 """)
         _, data = compare(path, "--seeds", "6", "--axis", "replication.primary_backup.ack=async")
-        self.assertGreater(min(data["cells"][0]["values"]["can_write"]), 950_000)
+        self.assertGreater(min(data["cells"][0]["values"]["write_availability"]), 950_000)
 
     def test_four_raft_nodes_are_not_recommended(self):
         args = [self.write("nodes.toml", FAILOVER), "--axis", "cluster.nodes=3,4,5",
-                "--best", "can_write,syncs", "--set", "workload.timeout=200ms",
+                "--best", "write_availability,syncs", "--set", "workload.timeout=200ms",
                 "--set", "workload.pace=closed 20ms"]
         for seed in ("1", "101"):
             _, data = compare(*args, "--first-seed", seed)

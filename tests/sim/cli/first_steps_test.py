@@ -71,11 +71,11 @@ class FirstSteps(InScratch):
 
     def test_a_printed_design_is_valid_input(self):
         self.call(0, "scenario", "check", self.tiny, "--set", "replication.model=primary-backup")
-        self.call(0, "scenario", "dump", "--swarm", "--replication", "primary-backup", "--seed", "1")
+        self.call(0, "scenario", "dump", "--swarm", "--set", "replication.model=primary_backup", "--seed", "1")
 
     def test_usual_words_get_the_right_hint(self):
         for words, hint in ((["run", self.tiny, "--seeds", "1..9"], "`sweep` runs many"),
-                            (["sweep", "--swarm", "--model", "raft"], "--replication"),
+                            (["sweep", "--swarm", "--model", "raft"], "--set replication.model"),
                             (["sweep", self.tiny, "--ledger"], "an option of run, replay"),
                             (["minimize", self.tiny], '"shrink"')):
             self.assertIn(hint, self.call(2, *words))

@@ -136,7 +136,7 @@ class Crashes(Programs):
         self.assertIn("2 starts", self.call(0, "replay", self.latest(), "--shell", typed="wc -l starts\n"))
 
     def test_a_failed_start_shows_the_stack(self):
-        output = self.run_once(2, self.scenario("exec DEBUGGEE crash abort", more='ready = { says = "never" }'))
+        output = self.run_once(2, self.scenario("exec DEBUGGEE crash abort", more='ready = { log = "never" }'))
         self.assertIn("at abort at crash::GiveUp at crash::HandleRequest", output)
 
     def test_an_allowed_crash_does_not_stop_the_run(self):

@@ -146,12 +146,12 @@ class KillProcess(images_test.WithImages):
     def test_generated_faults_find_the_hang_and_spare_a_correct_pool(self):
         for code, run in (1, self.POOL), (0, self.POOL.replace(" || exec cat", "")):
             scenario = self.write("s.toml", HEAD + guests("worker", run=run, restart="always") + self.PROGRESS)
-            self.call(code, "sweep", scenario, "--swarm", "--seeds", "1..16", "-j", "1", "--out", self.results)
+            self.call(code, "fuzz", scenario, "--seeds", "1..16", "-j", "1", "--out", self.results)
 
     def test_only_nodes_that_can_survive_it_are_chosen(self):
         scenario = self.write("s.toml", HEAD + guests("plain", run=IDLE) + guests("worker", run=IDLE, restart="always") +
                               guests("job", role="job", run="true", restart="on-failure") +
-                              guests("spared", run=IDLE, restart="always", spare_from=["crash"]))
+                              guests("spared", run=IDLE, restart="always", exclude_faults=["crash"]))
         dumps = [tomllib.loads(house.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout) for seed in range(1, 17)]
         self.assertEqual({fault["node"] for dump in dumps for fault in dump["faults"].get("timeline", []) if fault["do"] == "kill-process"},
                          {"worker"})

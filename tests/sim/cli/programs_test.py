@@ -57,7 +57,7 @@ class FirstStart(WithPrograms):
     def test_disks_are_synced_before_the_load_unless_that_is_turned_off(self):
         text = SHELL + '''run = """if [ -e started ]; then echo WRINGER always $(cat id) the id is kept
 else touch started; sync; echo true > id; fi; echo ready; exec sleep 1000"""
-ready = { says = "ready" }
+ready = { log = "ready" }
 [faults]
 timeline = [{ at = "1s", do = "power-loss", node = "n1", keep = "0%", for = "100ms" }]
 '''
@@ -263,7 +263,7 @@ class Scenarios(WithPrograms):
             self.assertIn(text, said)
 
     def test_a_node_starts_when_its_dependencies_are_ready(self):
-        self.run_text(0, SHELL + 'run = "sleep 3; echo up; sleep 99"\nready = { says = "up" }\n[[guests]]\nnodes = ["n2"]\ndepends_on = ["n1"]\n'
+        self.run_text(0, SHELL + 'run = "sleep 3; echo up; sleep 99"\nready = { log = "up" }\n[[guests]]\nnodes = ["n2"]\ndepends_on = ["n1"]\n'
                       'run = "echo WRINGER always $(($(date +%s) > 1704067201)) {node} waited; sleep 99"\n')
 
     def test_a_start_that_fails_shows_the_last_lines(self):
@@ -317,7 +317,7 @@ timeline = [{ id = "f", at = "1500ms", do = "power-loss", node = "n1", for = "10
     def test_mistakes_have_a_remedy(self):
         for setting, words in (('guests.0.nodes=["n2"]', "must be consecutive"), ("client.protocol=http", "unsupported client protocol"),
                                ("workload.mix.append=1", "does not support transactions"), ("replication.model=raft", "unknown key"),
-                               ("client.user=ann", "does not support `user`"), ("faults.timeline.0.node=leader", "leader_says")):
+                               ("client.user=ann", "does not support `user`"), ("faults.timeline.0.node=leader", "leader_log")):
             self.assertIn(words, self.call(2, "run", POWER, "--set", setting))
 
 

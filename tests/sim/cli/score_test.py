@@ -51,7 +51,7 @@ class Score(unittest.TestCase):
         self.assertEqual(doc["effort"]["runs_p95"], runs[2])
 
     def again(self, row, setting):
-        model = [] if row["model"] == "any" else ["--replication", row["model"]]
+        model = [] if row["model"] == "any" else ["--set", "replication.model=" + row["model"]]
         done = wringer("run", "--swarm", *model, "--seed", row["seed"],
                        "--set", setting, "--json", "--no-keep")
         return json.loads(done.stdout)
@@ -89,8 +89,9 @@ class Score(unittest.TestCase):
                       done.stdout)
 
     def test_a_clean_run_that_fails_is_a_false_alarm(self):
-        # No system answers half of all operations within a microsecond.
-        strict = ("--set", 'expect.latency.p50="1us"')
+        # Without syncs, no design keeps its writes when all nodes lose power.
+        strict = ("--set", "expect.lost_acks=0", "--set", "wal.sync=none", "--set", "run.length=1s", "--set",
+                  'faults.timeline.dark={ at = "900ms", do = "power-loss", node = "all", keep = "0%", for = "1s" }')
         done, doc = score("--mutant", EASY, "--runs", "2", *strict)
         self.assertEqual(done.returncode, 6, done.stdout + done.stderr)
         self.assertEqual(doc["false_alarms"], 2)

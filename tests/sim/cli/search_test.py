@@ -118,7 +118,7 @@ class Triggers(Scenarios):
     def test_a_server_that_exits_at_a_disk_error_in_its_first_start_is_started_again(self):
         error = '{ when = { call = "fsync" }, do = "io-error", node = "n1", on = ["sync"], for = "1ms" }'
         text = (f'system = "programs"\nname = "exits"\nrun.length = "1s"\nfaults.timeline = [{error}]\n'
-                '[[guests]]\nnodes = ["n1"]\nready = { says = "ready" }\n'
+                '[[guests]]\nnodes = ["n1"]\nready = { log = "ready" }\n'
                 'run = "echo x > f; sync f || exit 1; echo ready; sleep 0.1; echo WRINGER always true up; exec sleep 999"')
         self.assertIn("exited with code 1", self.call(0, "run", self.write("exits.toml", text), "--seed", "1", "--no-keep"))
 
@@ -148,7 +148,7 @@ class Triggers(Scenarios):
         ]:
             with self.subTest(fault):
                 self.assertIn(words, self.run_with(2, fault))
-        self.assertIn('unknown fault "fire"', self.run_with(2, "", more='spare_from = ["fire"]'))
+        self.assertIn('unknown fault "fire"', self.run_with(2, "", more='exclude_faults = ["fire"]'))
 
 
 class Swarm(Scenarios):
@@ -209,7 +209,7 @@ class Swarm(Scenarios):
 
     def test_no_read_fails_during_the_first_start(self):
         scenario = self.write("reads.toml", 'system = "programs"\nname = "reads"\nrun.length = "1s"\n[[guests]]\n'
-                              'nodes = ["n1"]\nready = { says = "ready" }\n'
+                              'nodes = ["n1"]\nready = { log = "ready" }\n'
                               'run = "echo x > f; cat f; echo ready; exec sleep 999"')
         faults = [fault for seed in range(1, 41)
                   for fault in tomllib.loads(self.drawn(scenario, seed))["faults"].get("timeline", [])]
@@ -217,9 +217,9 @@ class Swarm(Scenarios):
         self.assertTrue(reads and all("from" in when for when in reads), reads)
 
     def test_a_crash_replaces_an_unwanted_power_loss(self):
-        spared = self.scenario(more='spare_from = ["power-loss", "io-error"]')
+        spared = self.scenario(more='exclude_faults = ["power-loss", "io-error"]')
         for scenario, words in [(spared, []), (self.write("any.toml", SCENARIO % ("", "")),
-                                               ["--set", "faults.random.power-loss.weight=0"])]:
+                                               ["--set", 'fuzz.exclude=["power-loss"]'])]:
             kinds = [fault["do"] for fault in tomllib.loads(self.drawn(scenario, 1, *words))["faults"]["timeline"]]
             self.assertIn("crash", kinds)
             self.assertNotIn("power-loss", kinds)
@@ -264,7 +264,7 @@ class Swarm(Scenarios):
         self.assertEqual(len(hardware("--set", "expect.latency.p99=1s")), 1)
 
     def test_spared_nodes_get_no_faults(self):
-        spared = '[[guests]]\nnodes = ["n3"]\nrun = "exec sleep 999"\nspare_from = ["*"]'
+        spared = '[[guests]]\nnodes = ["n3"]\nrun = "exec sleep 999"\nexclude_faults = ["*"]'
         scenario = self.scenario(more=spared)
         for seed in range(1, 13):
             for fault in tomllib.loads(self.drawn(scenario, seed)).get("faults", {}).get("timeline", []):

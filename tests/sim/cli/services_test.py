@@ -147,7 +147,7 @@ class Restarts(WithScenarios):
     def test_a_program_that_hangs_after_a_late_restart_is_not_ready(self):
         server = "test -e /tmp/ran && exec sleep 999; >/tmp/ran; echo ready; sleep 2.5; exit 1"
         self.assertIn("liveness/not-ready", self.run_text(
-            1, guests("api", run=server, restart="always", ready={"says": "ready"}) + guests("test") + command("sleep 1")))
+            1, guests("api", run=server, restart="always", ready={"log": "ready"}) + guests("test") + command("sleep 1")))
 
     def test_successes_between_failures_are_no_crash_loop(self):
         job = "echo >> runs; sleep 0.1; n=$(wc -l < runs); test $n -lt 12 || exec sleep 999; exit $((n % 2))"
@@ -228,13 +228,13 @@ class Drivers(WithScenarios):
 
     def test_a_sweep_says_what_was_spared_and_restarted(self):
         once = "test -e ran && exec sleep 999; >ran; sync; sleep 0.05; exit 1"
-        said = self.sweep(0, guests("db", run=once, restart="always", spare_from=["pause"]) + guests("test") + CHECK)
-        for note in ("db exited and was restarted", "in 6 runs: `spare_from` protects db from pause",
+        said = self.sweep(0, guests("db", run=once, restart="always", exclude_faults=["pause"]) + guests("test") + CHECK)
+        for note in ("db exited and was restarted", "in 6 runs: `exclude_faults` protects db from pause",
                      "in 6 runs: only network faults for test"):
             self.assertIn(note, said)
 
     def test_a_swarm_whose_faults_are_all_spared_proves_nothing(self):
-        self.assertIn("no fault was generated", self.sweep(4, guests("db", run=IDLE, spare_from=["*"]) + CHECK))
+        self.assertIn("no fault can be generated", self.sweep(2, guests("db", run=IDLE, exclude_faults=["*"]) + CHECK))
 
     def test_packet_loss_ends_with_the_load(self):
         scenario = self.write("s.toml", HEAD + STACK)
@@ -266,7 +266,7 @@ class Drivers(WithScenarios):
         self.assertNotIn("short load", self.run_text(0, STACK + command("sleep 0.9", at="0s") + CHECK))
 
     def test_an_interrupted_command_runs_again_once_its_node_is_ready(self):
-        db = guests("db", run="sleep 0.4; >/tmp/up; echo ready; " + IDLE, ready={"says": "ready"})
+        db = guests("db", run="sleep 0.4; >/tmp/up; echo ready; " + IDLE, ready={"log": "ready"})
         for kind in "crash", "shutdown":
             self.run_text(0, db + command("test -e /tmp/up && sleep 0.3", at="0s", node="db", name="work") + CHECK +
                           faults({"at": "100ms", "do": kind, "node": "db", "for": "100ms"}))
@@ -451,7 +451,7 @@ os.wait(); os.write(parent, record[40:])
     def test_a_sweep_reports_a_declared_assertion_that_is_never_hit(self):
         scenario = self.write("s.toml", HEAD + STACK + file("r", self.record("a retry happens", "sometimes", False, False)) +
                               command("cat /files/r > $ANTITHESIS_SDK_LOCAL_OUTPUT"))
-        self.assertIn("FAIL never true in 2 runs: a retry happens", self.call(6, "sweep", scenario, "--seeds", "1..2", "-j", "1", "--out", self.results))
+        self.assertIn("INCONCLUSIVE never true in 2 runs: a retry happens", self.call(4, "sweep", scenario, "--seeds", "1..2", "-j", "1", "--out", self.results))
 
     def test_a_fault_can_wait_for_a_sometimes_assertion(self):
         server = "sleep 0.2; cat /files/r > $ANTITHESIS_SDK_LOCAL_OUTPUT; " + IDLE

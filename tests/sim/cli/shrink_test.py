@@ -164,7 +164,7 @@ class Explain(Cli):
         self.assertIn("same verdict", done.stdout)
 
     def test_a_run_of_the_swarm_is_explained_by_its_seed(self):
-        words = ["--swarm", "--replication", "raft", "--seed", "1", "--set",
+        words = ["--swarm", "--set", "replication.model=raft", "--seed", "1", "--set",
                  'mutants=["raft_truncates_always"]']
         run = json.loads(self.wringer("run", *words, "--json").stdout)
         self.assertTrue(run["verdict"]["violation"], "choose another seed")

@@ -173,16 +173,17 @@ TEST_F(SweepOutcomeTest, InconclusiveIsNeverPass) {
   EXPECT_TRUE(Says("INCONCLUSIVE"));
 }
 
-TEST_F(SweepOutcomeTest, AToothlessFaultFailsTheSelfTest) {
+TEST_F(SweepOutcomeTest, AFaultWithoutEffectMakesTheSweepInconclusive) {
   tally_.faults["link"] = {30, 25, 0, 0};
   outcome_.without_effect = tally_.WithoutEffect(sim::kFiredOften);
-  EXPECT_EQ(outcome_.exit_code(), sim::kSelfTestFailed);
+  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
   EXPECT_EQ(SweepVerdict(outcome_),
-            "FAIL   fault link fired 25x and never had an effect");
-  outcome_.never_fired = {"a.toml: late"};
+            "INCONCLUSIVE   fault link fired 25x and never had an effect");
+  outcome_.steps = {{"a.toml", "late", 0, 5, "its trigger never occurred"}};
   EXPECT_TRUE(Says("never had an effect (and 1 more)"));
   for (const auto format : {SweepMarkdown, SweepJUnit}) {
-    EXPECT_NE(format(outcome_).find("late was planned"), std::string::npos);
+    EXPECT_NE(format(outcome_).find("happened in 0 of 5 runs"),
+              std::string::npos);
   }
 }
 

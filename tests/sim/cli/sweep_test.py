@@ -100,17 +100,12 @@ class Results(InScratch):
 
 
 class NotTested(InScratch):
-    def test_a_setting_that_the_swarm_always_changes_is_no_pass(self):
-        words = ["--swarm", "--replication", "primary_backup", "--set",
-                 "cluster.groups=3", "--set", "run.length=2s", "--set",
-                 "run.length=1s"]
-        done = self.sweep(*words, "--runs", "2")
-        self.assertEqual(done.returncode, 4, done.stdout)
-        self.assertIn("`--set cluster.groups=3` applied in 0 of 2", done.stdout)
-        self.assertNotIn("`--set run.length", done.stdout)
-        self.assertEqual(self.sweep("--resume", self.latest()).returncode, 4)
-        done = house.wringer("run", *words, "--seed", "1", "--no-keep")
-        self.assertIn("`--set cluster.groups=3` does not apply", done.stderr)
+    def test_a_setting_that_no_generated_run_can_keep_is_an_error(self):
+        words = ["fuzz", "--set", "replication.model=primary_backup", "--set", "cluster.groups=3", "--out", self.results]
+        for flags in ["--runs", "2"], ["--seed", "1"]:
+            done = house.wringer(*words, *flags)
+            self.assertEqual(done.returncode, 2, done.stdout)
+            self.assertIn("no generated run can keep `cluster.groups`", done.stderr)
 
     def test_runs_that_test_nothing_together_are_no_pass(self):
         path = self.write("reads.toml", house.READ_ONLY)
@@ -375,12 +370,12 @@ class Kinds(InScratch):
     def test_seeds_of_a_swarm_are_drawn_again(self):
         seeds = self.path("a file of seeds")
         bug = ["--set", 'mutants=["raft_truncates_always"]']
-        swarm = ["--swarm", "--replication", "raft"]
+        swarm = ["--swarm", "--set", "replication.model=raft"]
         self.sweep(*swarm, *bug, "--seeds", "1..8", "--corpus", seeds)
         with open(seeds, encoding="utf-8") as file:
             kept = [line for line in file if not line.startswith("#")]
         self.assertTrue(kept)
-        self.assertIn(" --swarm --replication raft --set ", kept[0])
+        self.assertIn(" --swarm --set replication.model=raft --set ", kept[0])
         for verb in ("verify", "prune"):
             done = house.wringer("corpus", verb, "--seeds-file", seeds)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -470,23 +465,23 @@ class ForCi(InScratch):
         self.assertEqual(done.returncode, 4, done.stdout)
         self.assertIn("0 runs", done.stdout)
 
-    def test_a_fault_without_effect_fails_the_self_test(self):
+    def test_a_fault_without_effect_is_inconclusive(self):
         fault = ('  { id = "f%d", at = "%dms", do = "disk-full", node = "n2", '
                  'spare = "900MiB", for = "10ms" },')
         scenario = self.write("idle.toml", IDLE_FAULT % "\n".join(
             fault % (i, 50 + 30 * i) for i in range(10)))
         code, doc = self.sweep_json(scenario, "--seeds", "1..3")
-        self.assertEqual(code, 6, doc)
+        self.assertEqual(code, 4, doc)
         self.assertEqual(doc["without_effect"], ["disk-full"])
         # One run is too few to blame the simulator. But it tested no fault, so
         # it is no success either.
         self.assertEqual(self.sweep(scenario, "--runs", "1").returncode, 4)
 
-    def test_a_mark_that_no_run_reaches_fails_the_self_test(self):
+    def test_a_mark_that_no_run_reaches_is_inconclusive(self):
         text = TINY + '[expect]\nmarks = ["%s"]\n'
         scenario = self.write("m.toml", text % "wal.torn_tail")
         code, doc = self.sweep_json(scenario, "--seeds", "1..3")
-        self.assertEqual(code, 6, doc)
+        self.assertEqual(code, 4, doc)
         self.assertIn("wal.torn_tail", doc["marks_missed"][0])
         scenario = self.write("m.toml", text % "primary_backup.promoted")
         self.assertEqual(self.sweep(scenario, "--seeds", "1..3").returncode, 0)

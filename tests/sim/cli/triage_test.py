@@ -232,7 +232,7 @@ class Buckets(Triage):
         mild = self.shell(known, name="mild.toml")
         text = SHELL % ('faults.timeline = [{ at = "1s", do = "crash", node = "n1", for = "1ms" }]',
                         "[ -e second ] && exec sleep 999; touch second; echo ready; " + known)
-        severe = self.write("severe.toml", text + 'ready = { says = "ready" }\n')
+        severe = self.write("severe.toml", text + 'ready = { log = "ready" }\n')
         kind, = self.sweep_json(mild, severe, "--seeds", "1..1")[1]["kinds"]
         self.assertEqual([example["scenario"] for example in kind["examples"]], [severe, mild])
         self.assertIn("ready", self.found("scenario.toml").read_text(encoding="utf-8"))
@@ -292,7 +292,7 @@ class LogErrors(Triage):
         cases = " ".join(f"{i + 1}) {script};;" for i, script in enumerate(starts))
         script = (f"echo >> starts; case $(wc -l < starts) in {cases} esac\n"
                   "[ $(wc -l < starts) = 1 ] && echo ready; exec sleep 999")
-        text = SHELL % (f"faults.timeline = [{crashes}]", script) + 'ready = { says = "ready" }\n'
+        text = SHELL % (f"faults.timeline = [{crashes}]", script) + 'ready = { log = "ready" }\n'
         kind = self.sweep_json(self.write("starts.toml", text), "--seeds", "1..1")[1]["kinds"][0]
         self.assertEqual(kind["violation"], "liveness/not-ready")
         return kind["circumstance"]
@@ -562,7 +562,7 @@ class Reports(Triage):
                  'do = "crash", node = "same", for = "10ms" }]')
         script = ("[ -e a ] && { echo > second; exec sleep 999; }\n"
                   "echo > a; echo > b.tmp; mv b.tmp b; echo ready; exec sleep 999")
-        report = self.bug_report(self.write("boot.toml", SHELL % (crash, script) + 'ready = { says = "ready" }\n'))
+        report = self.bug_report(self.write("boot.toml", SHELL % (crash, script) + 'ready = { log = "ready" }\n'))
         self.assertRegex(report, r"n1 crashes 0\.05\d s after the first start")
         self.assertIn("held for 50 ms", report)
         self.assertRegex(report, r"b\.tmp  \(the fault occurred before this call took effect\)")

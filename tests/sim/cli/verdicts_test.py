@@ -46,7 +46,7 @@ nodes = ["n1"]
 run = "while sleep 0.2; do echo WRINGER always true n1 runs; done"
 [[guests]]
 nodes = ["n2"]
-ready = { says = "ready" }
+ready = { log = "ready" }
 run = '''
 work() { echo ready; while dd if=/dev/zero of=log count=16 oflag=append conv=fsync,notrunc 2> /dev/null; do sleep 0.1; done; }
 %s'''
@@ -113,7 +113,7 @@ class Sweeps(unittest.TestCase):
 
     def test_a_setting_does_not_turn_the_swarm_off(self):
         code, output = self.sweep(data("sweeps/set-switches-swarm-off.toml"), "--swarm", "--seeds", "1..4",
-                                  "--set", "faults.random.at_most.down=1")
+                                  "--set", 'faults.timeline.nap={ at = "100ms", do = "pause", node = "n1", for = "1ms" }')
         self.assertEqual(code, 1, output)
         self.assertIn("safety/lost-ack", output)
 

@@ -17,3 +17,12 @@ add_test(NAME sim_harmless_faults_test
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/harmless_faults_test.py
                  $<TARGET_FILE:wringer> ${PROJECT_SOURCE_DIR})
 set_tests_properties(sim_harmless_faults_test PROPERTIES LABELS sim)
+
+set(contract python3 ${CMAKE_CURRENT_SOURCE_DIR}/contract_test.py)
+add_test(NAME sim_contract_kv_test COMMAND ${contract} $<TARGET_FILE:wringer> kv)
+add_test(NAME sim_contract_library_test COMMAND ${contract} $<TARGET_FILE:broken_store> library)
+set_tests_properties(sim_contract_kv_test sim_contract_library_test PROPERTIES LABELS sim)
+foreach(system programs maelstrom)
+  add_test(NAME sim_contract_${system}_test COMMAND with_guests ${contract} $<TARGET_FILE:wringer> ${system})
+  set_tests_properties(sim_contract_${system}_test PROPERTIES LABELS sim SKIP_RETURN_CODE 77)
+endforeach()

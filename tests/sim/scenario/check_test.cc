@@ -168,7 +168,7 @@ TEST(Checks, AnExpectationMustBeJudgeable) {
                     "[capsule]\nformat = 1\n")
                   .ok());
   EXPECT_FALSE(Parse("[expect.availability]\nwindow = \"2s\"\n").ok());
-  EXPECT_FALSE(Parse("[expect.latency]\noutside_faults = false\n").ok());
+  EXPECT_FALSE(Parse("[expect.latency]\noutside_faults = 1\n").ok());
 }
 
 TEST(Checks, TimeoutsMustAllowForTheLatency) {

@@ -432,6 +432,8 @@ void DrawExpectations(Draw* d, Scenario* s) {
     e.availability.min = d->Share();
     e.availability.window = d->Wide(kMillisecond, s->run.length);
     e.availability.outside_faults = d->Coin();
+    e.write_outage = d->Wide(0, s->run.length - 1);
+    s->fuzz = FuzzSpec{{"workload"}, {FaultKind::kWipe}};
   }
   if (d->Coin()) {
     s->matrix = MatrixSpec{{{"cluster.nodes", {"3", "5"}},

@@ -78,24 +78,24 @@ void CheckWriteLevel(const Scenario& s, DiagnosticsByPath* diagnostics) {
 // Redis has no command for compare-and-set by version.
 void CheckResp(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (s.workload.through != ClientPath::kResp) return;
-  constexpr Slice kPath = "workload.through";
+  constexpr Slice kPath = "workload.protocol";
   const auto has = [&s](ScriptKind kind) {
     return absl::c_any_of(s.workload.script,
                           [kind](const auto& op) { return op.kind == kind; });
   };
   if (s.workload.mix.scan > 0 || s.workload.records || has(ScriptKind::kScan)) {
-    diagnostics->Error(kPath,
-                       "Redis workload clients do not support scans or records",
-                       "remove scan and records, or set through = \"library\"");
+    diagnostics->Error(
+        kPath, "Redis workload clients do not support scans or records",
+        "remove scan and records, or set protocol = \"library\"");
   }
   if (s.workload.mix.merge > 0 || has(ScriptKind::kMerge)) {
     diagnostics->Error(kPath, "Redis workload clients do not support merge",
-                       "remove merge, or set through = \"library\"");
+                       "remove merge, or set protocol = \"library\"");
   }
   if (s.workload.mix.cas > 0 || has(ScriptKind::kCas)) {
     diagnostics->Error(kPath,
                        "Redis does not support compare-and-set by version",
-                       "remove cas, or set through = \"library\"");
+                       "remove cas, or set protocol = \"library\"");
   }
 }
 
@@ -205,8 +205,8 @@ void CheckMerges(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
 }
 
-// `mix = { put = 100 }` looks like a load without reads, but `get` keeps its
-// default weight.
+// `--set workload.mix.put=100` looks like a load without reads, but `get` keeps
+// its default weight.
 void CheckDefaultWeights(const MixSpec& mix, DiagnosticsByPath* diagnostics) {
   std::uint64_t written = mix.total();
   std::vector<Slice> defaults;
@@ -284,7 +284,7 @@ void CheckTransactions(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (w.through == ClientPath::kResp) {
     diagnostics->Error(
         "workload.mix", "Redis workload clients do not support transactions",
-        "set transfer, multi, pair and lock to 0, or through = \"library\"");
+        "set transfer, multi, pair and lock to 0, or protocol = \"library\"");
   }
 }
 

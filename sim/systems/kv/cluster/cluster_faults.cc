@@ -62,6 +62,18 @@ std::vector<NodeId> VotersOf(const replication::Status& now) {
   return Changed(now, MembershipAction::kRemove, {}).voters;
 }
 
+// True if the group that the node `self` leads with `leader` is in the state
+// that the command asks for, and has committed that.
+bool IsCarriedOut(MembershipAction action, const std::vector<NodeId>& nodes,
+                  const replica::Replica& leader, NodeId self) {
+  if (action == MembershipAction::kTransferLeader) return self == nodes.front();
+  const replication::Status* const now = leader.status();
+  if (now == nullptr || !now->settled) return false;
+  const Group members = Changed(*now, MembershipAction::kRemove, {});
+  const Group wanted = Changed(*now, action, nodes);
+  return members.voters == wanted.voters && members.learners == wanted.learners;
+}
+
 // Tells `watch` the current state of the replica in `process`. `process` is
 // null for a scripted config service, which has no replica.
 void ShowState(const SimNode* process, GroupWatch* watch) {
@@ -249,7 +261,11 @@ bool Cluster::NoteDiskReplaced(NodeId node, bool old_copy) {
 
 CommandResult Cluster::ChangeConfig(ConfigAction action, NodeId node,
                                     const std::vector<NodeId>& in_sync) {
-  return action == ConfigAction::kGrant ? Grant(node, in_sync) : Promote(node);
+  CommandResult result =
+      action == ConfigAction::kGrant ? Grant(node, in_sync) : Promote(node);
+  if (!result.done)
+    result.goal_holds = [this, node] { return Leader() == node; };
+  return result;
 }
 
 CommandResult Cluster::Grant(NodeId node, const std::vector<NodeId>& in_sync) {
@@ -319,7 +335,16 @@ CommandResult Cluster::ChangeMembership(MembershipAction action,
                                         const std::vector<NodeId>& nodes,
                                         GroupId only) {
   WR_CHECK(!nodes.empty());
-  if (!sharded()) return ChangeGroup(action, nodes, kFirstDataGroup);
+  const auto change = [&](const std::vector<NodeId>& members, GroupId group) {
+    CommandResult result = ChangeGroup(action, members, group);
+    result.goal_holds = [this, action, members, group] {
+      const SimNode* const leader = FindProcess(WatchOf(group).leader());
+      return leader != nullptr && leader->Serves(group) &&
+             IsCarriedOut(action, members, *leader->Find(group), leader->id());
+    };
+    return result;
+  };
+  if (!sharded()) return change(nodes, kFirstDataGroup);
   CommandResult all;
   for (const client::GroupNodes& group : all_groups_) {
     if (only != GroupId() && group.group != only) continue;
@@ -331,8 +356,11 @@ CommandResult Cluster::ChangeMembership(MembershipAction action,
                             group.nodes.end(), std::back_inserter(members));
     }
     if (members.empty()) continue;
-    const CommandResult one = ChangeGroup(action, members, group.group);
+    const CommandResult one = change(members, group.group);
     all.done |= one.done;
+    all.goal_holds = [here = one.goal_holds, elsewhere = all.goal_holds] {
+      return here() && (!elsewhere || elsewhere());
+    };
     if (one.happened) {
       all.happened = [here = one.happened, elsewhere = all.happened] {
         return here() || (elsewhere && elsewhere());

@@ -52,7 +52,13 @@ CommandResult ShardOperator::Give(const shard::Command& command,
   for (const shard::Command& earlier : commands_)
     later.Add(earlier).IgnoreError();
   const absl::Status status = later.Add(command);
-  if (!status.ok()) return {false, std::string(status.message())};
+  if (!status.ok()) {
+    // A split or a move is futile only if the shard is already as requested.
+    const bool holds = absl::IsFailedPrecondition(status) &&
+                       command.kind != shard::Command::Kind::kMerge;
+    return {.text = std::string(status.message()),
+            .goal_holds = [holds] { return holds; }};
+  }
   commands_.push_back(command);
   if (commands_.size() == 1) SendNext();
   return {true, shard::CommandText(command, now.table().placement())};

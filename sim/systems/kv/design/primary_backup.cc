@@ -144,13 +144,13 @@ void CheckChain(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (pb.ack != AckRule::kSync || pb.degrade == DegradeRule::kAsync) {
     diagnostics->Error(
         absl::StrCat(kAt, pb.ack != AckRule::kSync ? "ack" : "degrade"),
-        absl::StrCat("with ship = \"", ship,
+        absl::StrCat("with topology = \"", ship,
                      "\" a write is acknowledged when the whole chain has it"),
         "use ack = \"sync\" and degrade = \"shrink\" or \"block\"");
   }
   if (pb.visible == Visibility::kBeforeAck) {
     diagnostics->Error(absl::StrCat(kAt, "visible"),
-                       absl::StrCat("with ship = \"", ship,
+                       absl::StrCat("with topology = \"", ship,
                                     "\" the replicas would return different "
                                     "values"),
                        "use visible = \"after-ack\"");

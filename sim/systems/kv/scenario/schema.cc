@@ -23,7 +23,7 @@ const Table& BalancerTable() {
        Value<DurationCodec, &S::every>("every",
                                        "interval between balancing checks")
            .AtLeast(1),
-       Value<DurationCodec, &S::rest>("rest",
+       Value<DurationCodec, &S::rest>("cooldown",
                                       "min time between two moves of a shard"),
        Value<SizeCodec, &S::split_above>("split_above",
                                          "size above which a shard is split")

@@ -22,7 +22,8 @@ namespace wringer::sim::swarm {
 
 // The draws whose faults Reconcile must tell apart from others.
 enum class Origin : std::uint8_t {
-  kOther,       // any other draw, or the base scenario
+  kOther,       // any other draw
+  kWritten,     // the user's scenario; such a fault is never removed
   kDamage,      // a lost or damaged disk, and the restarts that reveal it
   kLostWrites,  // lost writes, and the power loss that reveals them
   kAbsence,     // a node is down until it is replaced
@@ -43,6 +44,19 @@ class FaultOrigins {
       origins_[s.faults.timeline[i].id] = origin;
     }
   }
+  void NoteWritten(const std::vector<FaultSpec>& written) {
+    for (const FaultSpec& fault : written)
+      origins_[fault.id] = Origin::kWritten;
+  }
+
+  // Removes the generated faults for which `matches` returns true.
+  template <typename Predicate>
+  void Remove(std::vector<FaultSpec>* timeline, Predicate matches) const {
+    std::erase_if(*timeline, [&](const FaultSpec& fault) {
+      return Of(fault) != Origin::kWritten && matches(fault);
+    });
+  }
+
   Origin Of(const FaultSpec& fault) const {
     const auto found = origins_.find(fault.id);
     return found == origins_.end() ? Origin::kOther : found->second;
@@ -151,13 +165,14 @@ void FitLoad(Scenario* scenario);
 // are fewer than three nodes. If several groups remain, adds groups until every
 // node can hold a replica.
 void FitGroups(Scenario* scenario);
-// Makes the parts fit together, so that the scenario is valid and, unless
-// `options.beyond` is set, has only faults that the design must survive.
-void Reconcile(const SwarmOptions& options, const FaultOrigins& origins,
-               Scenario* scenario);
-// The part of Reconcile that deals with faults.
-void ReconcileFaults(const SwarmOptions& options, const FaultOrigins& origins,
-                     Scenario* scenario);
+// Makes the separately drawn settings fit together, so that they are valid.
+void FitDesign(const SwarmOptions& options, Scenario* scenario);
+
+// Removes generated faults that the design cannot have and, unless
+// `options.beyond` is set, those that it need not survive.
+void ReconcileFaults(const SwarmOptions& options, const FixedKeys& fixed,
+                     const FaultOrigins& origins, Scenario* scenario);
+
 }  // namespace wringer::sim::swarm
 
 #endif  // WR_SIM_SYSTEMS_KV_SWARM_DRAWS_H_

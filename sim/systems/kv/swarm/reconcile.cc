@@ -108,8 +108,7 @@ void FitHardDisk(Scenario* s) {
   Kv(*s).storage.btree.direct_io = false;
 }
 
-void Reconcile(const SwarmOptions& options, const FaultOrigins& origins,
-               Scenario* scenario) {
+void FitDesign(const SwarmOptions& options, Scenario* scenario) {
   if (!options.beyond) {
     for (const ReplicationModel model : AllModels()) {
       DesignOf(model).LeaveOutGaps(&Kv(*scenario).replication);
@@ -128,7 +127,6 @@ void Reconcile(const SwarmOptions& options, const FaultOrigins& origins,
   if (!DesignOf(*scenario).facts().has_log)
     Kv(scenario->cluster).keep_tombstones = 0;
   if (!CanLoseNodes(*scenario)) scenario->run.core = CoreRule::kAll;
-  ReconcileFaults(options, origins, scenario);
 }
 
 }  // namespace wringer::sim::swarm

@@ -25,8 +25,8 @@ bool IsLostWrite(const FaultOrigins& origins, const FaultSpec& fault) {
 
 void DropLostWrites(const FaultOrigins& origins,
                     std::vector<FaultSpec>* timeline) {
-  std::erase_if(*timeline,
-                [&](const FaultSpec& f) { return IsLostWrite(origins, f); });
+  origins.Remove(timeline,
+                 [&](const FaultSpec& f) { return IsLostWrite(origins, f); });
 }
 
 // True if the fault makes the node lose all or the latest data of its disk.
@@ -56,8 +56,8 @@ void FitOneNode(RandomFaultsSpec* random) {
   random->at_most.down = {false, 1};
 }
 
-void FitOneNode(std::vector<FaultSpec>* timeline) {
-  std::erase_if(*timeline, [](const FaultSpec& fault) {
+void FitOneNode(const FaultOrigins& origins, std::vector<FaultSpec>* timeline) {
+  origins.Remove(timeline, [](const FaultSpec& fault) {
     return fault.kind == FaultKind::kPartition ||
            fault.kind == FaultKind::kLink;
   });
@@ -162,8 +162,8 @@ void FitLinks(Scenario* s) {
 
 // Removes changes that the model does not support. A fault for a missing node
 // gets the last node instead, or is removed if that would change its meaning.
-void FitTimeline(bool beyond, Scenario* s) {
-  std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
+void FitTimeline(bool beyond, const FaultOrigins& origins, Scenario* s) {
+  origins.Remove(&s->faults.timeline, [&](const FaultSpec& fault) {
     return (IsChange(fault) && !CanChange(fault, *s)) ||
            NamesMissingNode(fault, *s) ||
            (Kv(s->cluster).groups == 1 && WaitsForShard(fault));
@@ -177,8 +177,8 @@ void FitTimeline(bool beyond, Scenario* s) {
     const auto same = std::unique(fault.nodes.begin(), fault.nodes.end());
     fault.nodes.erase(same, fault.nodes.end());
   }
-  std::erase_if(s->faults.timeline,
-                [](const FaultSpec& fault) { return IsLoop(fault.link); });
+  origins.Remove(&s->faults.timeline,
+                 [](const FaultSpec& fault) { return IsLoop(fault.link); });
   DropDependents(&s->faults.timeline);
 }
 
@@ -193,6 +193,34 @@ void WidenDriftBound(Scenario* s) {
   const auto bound = static_cast<Ppm>(2 * off + 20);
   for (const ReplicationModel model : AllModels()) {
     DesignOf(model).AllowForDrift(bound, &Kv(*s).replication);
+  }
+}
+
+// Makes the drift bound cover the drift of the run. If the bound is fixed, the
+// drawn drift is halved instead, until the design keeps the same guarantees.
+void FitDrift(const FixedKeys& fixed, Scenario* s) {
+  const auto at_risk = [](const Scenario& scenario) {
+    return MayViolate(scenario, {FaultKind::kClockDrift});
+  };
+  WidenDriftBound(s);
+  const std::uint8_t with_wide_bound = at_risk(*s);
+  const ReplicationSpec& base = Kv(fixed.base()).replication;
+  ReplicationSpec& drawn = Kv(*s).replication;
+  if (fixed.Has("replication.raft.drift_bound")) {
+    drawn.raft.drift_bound = base.raft.drift_bound;
+  }
+  if (fixed.Has("replication.primary_backup.drift_bound")) {
+    drawn.primary_backup.drift_bound = base.primary_backup.drift_bound;
+  }
+  RandomClockDrift& faults = s->faults.random->clock_drift;
+  PpmRange none;
+  PpmRange& clocks = fixed.Has("clocks.drift") ? none : s->clocks.drift;
+  while (at_risk(*s) != with_wide_bound &&
+         (faults.weight > 0 || clocks != PpmRange{})) {
+    for (PpmRange* range : {&faults.rate, &clocks}) {
+      *range = {range->low / 2, range->high / 2};
+    }
+    if (faults.rate == PpmRange{}) faults.weight = 0;
   }
 }
 
@@ -231,7 +259,7 @@ void OneDamageOnly(const FaultOrigins& origins, Scenario* s) {
       random.disk_full.weight > 0 ||
       !absl::c_all_of(s->faults.timeline, damage);
   if (DesignOf(*s).MayRestOnOneDisk(*s, others_fail)) {
-    std::erase_if(s->faults.timeline, damage);
+    origins.Remove(&s->faults.timeline, damage);
   }
 }
 
@@ -276,7 +304,7 @@ void FailAlone(const FaultOrigins& origins, std::vector<FaultSpec>* timeline) {
 // Recovery detects damage to the last entries of a log only if a marker follows
 // them. The WAL writes this marker on a timer. With a frozen clock or a failing
 // disk it cannot, and the node may silently lose its copy of a write.
-void LetMarkersBeWritten(Scenario* s) {
+void LetMarkersBeWritten(const FaultOrigins& origins, Scenario* s) {
   std::vector<FaultSpec>& timeline = s->faults.timeline;
   // Without a replicated log, the log is the journal of the storage engine.
   const bool journal = !DesignOf(*s).facts().has_leader;
@@ -290,7 +318,7 @@ void LetMarkersBeWritten(Scenario* s) {
   RandomFaultsSpec& random = *s->faults.random;
   random.clock_freeze.weight = random.io_error.weight = 0;
   random.io_hang.weight = random.disk_full.weight = 0;
-  std::erase_if(timeline, [](const FaultSpec& fault) {
+  origins.Remove(&timeline, [](const FaultSpec& fault) {
     return HoldsThread(fault.trigger) ||
            fault.kind == FaultKind::kClockFreeze ||
            fault.kind == FaultKind::kIoError ||
@@ -302,21 +330,30 @@ void LetMarkersBeWritten(Scenario* s) {
 
 // Leaves out faults after which a correct design can end in a state that the
 // checks report as a bug. Only --beyond draws these faults.
-void LeaveOutRefusals(const FaultOrigins& origins, Scenario* s) {
+void LeaveOutRefusals(const FixedKeys& fixed, const FaultOrigins& origins,
+                      Scenario* s) {
   // Without syncs, recovery cannot distinguish damage from a torn write.
   if (!SyncsBeforeAck(Kv(*s).wal)) {
-    std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
+    origins.Remove(&s->faults.timeline, [&](const FaultSpec& fault) {
       return IsDamage(origins, fault) && !LosesDisk(fault);
     });
   }
   // With kSticky, all later syncs of a file fail, even after a restart of the
   // process, so the node would stay down.
-  if (s->disk.after_fsync_error == AfterFsyncError::kSticky) {
+  if (s->disk.after_fsync_error != AfterFsyncError::kSticky) return;
+  if (!fixed.Has("disk.after_fsync_error")) {
     s->disk.after_fsync_error = AfterFsyncError::kCleanButLost;
+    return;
   }
+  s->faults.random->io_error.weight = 0;
+  origins.Remove(&s->faults.timeline, [](const FaultSpec& fault) {
+    return fault.kind == FaultKind::kIoError;
+  });
+  DropDependents(&s->faults.timeline);
 }
 
-void KeepWithinContract(const FaultOrigins& origins, Scenario* s) {
+void KeepWithinContract(const FixedKeys& fixed, const FaultOrigins& origins,
+                        Scenario* s) {
   // A design survives a kind of fault if it guarantees that the replicas
   // converge after the fault.
   const auto survives = [s](FaultKind kind) {
@@ -326,7 +363,7 @@ void KeepWithinContract(const FaultOrigins& origins, Scenario* s) {
     if (!survives(kind)) fault->weight = 0;
   }
   // With a single copy, a lost disk means lost data.
-  std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
+  origins.Remove(&s->faults.timeline, [&](const FaultSpec& fault) {
     const bool lost = LosesDisk(fault) && s->cluster.nodes == 1;
     return lost || !survives(fault.kind);
   });
@@ -334,10 +371,10 @@ void KeepWithinContract(const FaultOrigins& origins, Scenario* s) {
   OneDamagedDisk(origins, &s->faults.timeline);
   OneNodeDown(origins, &s->faults.timeline);
   OneDamageOnly(origins, s);
-  LeaveOutRefusals(origins, s);
+  LeaveOutRefusals(fixed, origins, s);
   FailAlone(origins, &s->faults.timeline);
-  LetMarkersBeWritten(s);
-  WidenDriftBound(s);
+  LetMarkersBeWritten(origins, s);
+  FitDrift(fixed, s);
 }
 
 // Removes a long node failure if another node fails at a fixed time during it,
@@ -366,14 +403,14 @@ void OneAbsence(const FaultOrigins& origins, std::vector<FaultSpec>* timeline) {
 
 }  // namespace
 
-void ReconcileFaults(const SwarmOptions& options, const FaultOrigins& origins,
-                     Scenario* s) {
+void ReconcileFaults(const SwarmOptions& options, const FixedKeys& fixed,
+                     const FaultOrigins& origins, Scenario* s) {
   FitLinks(s);
-  FitTimeline(options.beyond, s);
+  FitTimeline(options.beyond, origins, s);
   LoseNoUnnoticedPages(origins, s);
   OneAbsence(origins, &s->faults.timeline);
   if (s->faults.random) OnePartition(origins, &s->faults.timeline);
-  if (s->cluster.nodes == 1) FitOneNode(&s->faults.timeline);
+  if (s->cluster.nodes == 1) FitOneNode(origins, &s->faults.timeline);
   if (!s->faults.random) return;
   RandomFaultsSpec& random = *s->faults.random;
   if (s->cluster.nodes == 1) FitOneNode(&random);
@@ -381,7 +418,7 @@ void ReconcileFaults(const SwarmOptions& options, const FaultOrigins& origins,
   if (options.beyond && s->cluster.nodes > 1) {
     random.at_most.down = {false, s->cluster.nodes};
   }
-  if (!options.beyond) KeepWithinContract(origins, s);
+  if (!options.beyond) KeepWithinContract(fixed, origins, s);
   const auto kinds = RandomKindsOf(&random);
   const bool any =
       absl::c_any_of(kinds, [](const auto& k) { return k.second->weight > 0; });

@@ -11,55 +11,6 @@
 namespace wringer::sim {
 namespace {
 
-// Replaces the drawn part by that of the base scenario, if the base sets it.
-// `unset` is the default value of the part.
-template <typename Part>
-void Keep(const Part& base, Part* drawn, const Part& unset = Part{}) {
-  if (!(base == unset)) *drawn = base;
-}
-
-// The balancer and the purge are drawn even if the base sets other cluster
-// options.
-void KeepCluster(const ClusterSpec& base, ClusterSpec* drawn) {
-  KvCluster own = Kv(*drawn);
-  Keep(Kv(base).balancer, &own.balancer);
-  Keep(Kv(base).keep_tombstones, &own.keep_tombstones);
-  Keep(base, drawn);
-  Kv(*drawn).balancer = own.balancer;
-  Kv(*drawn).keep_tombstones = own.keep_tombstones;
-}
-
-void KeepWorkload(const WorkloadSpec& base, WorkloadSpec* drawn) {
-  const LevelsSpec levels = drawn->levels;
-  WorkloadSpec stated = base;
-  stated.levels = LevelsSpec{};
-  Keep(stated, drawn);
-  drawn->levels = levels;
-  Keep(base.levels, &drawn->levels);
-}
-
-// If the base chooses an engine but sets no options, the drawn options are
-// used.
-void KeepStorage(const StorageSpec& base, StorageSpec* drawn) {
-  Keep(base.memory, &drawn->memory);
-  Keep(base.lsm, &drawn->lsm);
-  Keep(base.btree, &drawn->btree);
-  Keep(base.sqlite, &drawn->sqlite);
-  Keep(base.scrub, &drawn->scrub);
-  if (!(base == StorageSpec{})) drawn->engine = base.engine;
-}
-
-void KeepReplication(const ReplicationSpec& base, const SwarmOptions& options,
-                     ReplicationSpec* drawn) {
-  Keep(base.primary_backup, &drawn->primary_backup);
-  Keep(base.raft, &drawn->raft);
-  Keep(base.quorum, &drawn->quorum);
-  Keep(base.detector, &drawn->detector);
-  Keep(base.keep_log, &drawn->keep_log);
-  if (!(base == ReplicationSpec{})) drawn->model = base.model;
-  if (options.model) drawn->model = *options.model;
-}
-
 // The latest time at which the scenario begins a fault or changes its load.
 Nanos LastPlanned(const Scenario& s) {
   Nanos last = s.workload.index_at;
@@ -71,15 +22,6 @@ Nanos LastPlanned(const Scenario& s) {
     last = std::max(last, change.at);
   }
   return last;
-}
-
-// The model, if the user has chosen it.
-std::optional<ReplicationModel> ChosenModel(const Scenario& base,
-                                            const SwarmOptions& options) {
-  if (options.model || Kv(base).replication == ReplicationSpec{}) {
-    return options.model;
-  }
-  return Kv(base).replication.model;
 }
 
 // Draws all but the faults.
@@ -100,27 +42,6 @@ void DrawOptions(std::uint64_t seed, const Feature& feature, Scenario* s) {
   feature.set_options(seed, s);
 }
 
-void KeepRun(const Scenario& base, std::uint64_t seed, RunSpec* run) {
-  const Nanos settle = run->settle;
-  Keep(base.run, run);
-  if (LastPlanned(base) >= run->length) run->length = base.run.length;
-  // A drawn design may need more time to settle than the file allows for.
-  run->settle = std::max(run->settle, settle);
-  if (base.run.core == CoreRule::kAll) run->core = swarm::DrawCore(seed);
-}
-
-// Restores the parts that the draws of faults may change, too.
-void KeepOptions(const Scenario& base, const SwarmOptions& options,
-                 Scenario* s) {
-  KeepReplication(Kv(base).replication, options, &Kv(*s).replication);
-  KeepStorage(Kv(base).storage, &Kv(*s).storage);
-  Keep(Kv(base).wal, &Kv(*s).wal, settings::DefaultWal());
-  Keep(Kv(base.cluster).sessions, &Kv(s->cluster).sessions,
-       KvCluster{}.sessions);
-  Keep(base.network, &s->network);
-  KeepWorkload(base.workload, &s->workload);
-}
-
 // A feature may have planned for a longer run than the user allows.
 void CutToLength(Scenario* s) {
   const Nanos length = s->run.length;
@@ -139,57 +60,122 @@ void CutToLength(Scenario* s) {
   if (s->workload.index_at >= length) s->workload.index_at = length / 2;
 }
 
+// One attempt to draw a scenario around the fixed keys.
+class Draft {
+ public:
+  Draft(const FixedKeys& fixed, std::uint64_t seed, const SwarmOptions& options)
+      : fixed_(fixed), base_(fixed.base()), seed_(seed), options_(options) {
+    if (fixed.Has("replication.model")) {
+      options_.model = Kv(base_).replication.model;
+    }
+    if (options_.feature == nullptr) {
+      options_.feature = &DrawFeature(seed, options_.model);
+    }
+  }
+
+  SwarmDraw Draw() && {
+    DrawSettings();
+    CheckFeature();
+    Fit(swarm::FitLargeState);
+    Fit(swarm::FitHardDisk);
+    // Faults depend on the nodes and groups, so these must be final.
+    Fit(swarm::FitGroups);
+    Fit([](Scenario* s) { swarm::LeaveRoom(&s->cluster); });
+    Fit(swarm::FitGroups);
+    if (!base_.faults.random) {
+      origins_ = swarm::DrawFaults(seed_, options_, *options_.feature, &s_);
+    }
+    KeepFixedKeys();
+    Fit(swarm::FitLoad);
+    CutToLength(&s_);
+    Reconcile();
+    return {std::move(s_), std::move(conflict_)};
+  }
+
+ private:
+  void DrawSettings() {
+    s_.seed = seed_;
+    s_.faults = {};
+    s_.expect.survives &= base_.source.IsWritten("expect.survives");
+    if (s_.name.empty()) s_.name = absl::StrCat("swarm ", seed_);
+    s_.tags.emplace_back(options_.feature->name);
+    DrawOptions(seed_, *options_.feature, &s_);
+    s_.run.core = swarm::DrawCore(seed_);
+    KeepFixedKeys();
+  }
+
+  void KeepFixedKeys() {
+    if (options_.model) Kv(s_).replication.model = *options_.model;
+    if (LastPlanned(base_) >= s_.run.length) s_.run.length = base_.run.length;
+    fixed_.Restore(&s_);
+  }
+
+  // A feature needs the design that it sets, and its situation needs three
+  // nodes.
+  void CheckFeature() {
+    if (fixed_.empty()) return;
+    const Feature& feature = *options_.feature;
+    if (!feature.is_in(DesignOf(s_).facts())) Conflict("replication.model");
+    if (feature.stage_faults != nullptr && s_.cluster.nodes < 3 &&
+        fixed_.Has("cluster.nodes")) {
+      Conflict("cluster.nodes");
+    }
+    Scenario wanted = s_;
+    feature.set_options(seed_, &wanted);
+    for (const std::string& path : fixed_.Restore(&wanted)) {
+      const System& system = SystemOf(s_);
+      if (!system.IsEnvironment(path) && !system.IsUnused(s_, path)) {
+        Conflict(path);
+      }
+    }
+  }
+
+  // The written faults take part, but only generated ones give way.
+  void Reconcile() {
+    Fit([this](Scenario* s) { swarm::FitDesign(options_, s); });
+    std::vector<FaultSpec>& timeline = s_.faults.timeline;
+    const std::vector<FaultSpec>& written = base_.faults.timeline;
+    origins_.NoteWritten(written);
+    const auto is_written = [this](const FaultSpec& fault) {
+      return origins_.Of(fault) == swarm::Origin::kWritten;
+    };
+    std::erase_if(timeline, is_written);  // generated ones with the same id
+    timeline.insert(timeline.begin(), written.begin(), written.end());
+    if (base_.faults.random) s_.faults.random = base_.faults.random;
+    Fit([this](Scenario* s) {
+      swarm::ReconcileFaults(options_, fixed_, origins_, s);
+    });
+    std::erase_if(timeline, is_written);
+    if (base_.faults.random) s_.faults.random.reset();
+  }
+
+  void Fit(absl::FunctionRef<void(Scenario*)> fit) {
+    Conflict(fixed_.Fit(fit, &s_));
+  }
+
+  void Conflict(const std::string& path) {
+    if (conflict_.empty()) conflict_ = path;
+  }
+
+  const FixedKeys& fixed_;
+  const Scenario& base_;
+  const std::uint64_t seed_;
+  SwarmOptions options_;
+  Scenario s_ = base_;
+  swarm::FaultOrigins origins_;
+  std::string conflict_;
+};
+
 }  // namespace
 
-Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
-                   const SwarmOptions& options) {
-  const Feature& feature = options.feature != nullptr
-                               ? *options.feature
-                               : DrawFeature(seed, ChosenModel(base, options));
-  Scenario s = base;
-  s.seed = seed;
-  // The expectations in the base file apply only to its own design. The drawn
-  // design is checked against its own guarantees.
-  s.expect = {};
-  // The nemesis may cause more faults than the design survives.
-  s.expect.survives = false;
-  if (s.name.empty()) s.name = absl::StrCat("swarm ", seed);
-  s.tags.emplace_back(feature.name);
-  DrawOptions(seed, feature, &s);
-  KeepRun(base, seed, &s.run);
-  KeepCluster(base.cluster, &s.cluster);
-  KeepWorkload(base.workload, &s.workload);
-  swarm::FitLargeState(&s);
-  swarm::FitHardDisk(&s);
-  KeepOptions(base, options, &s);
-  // Links name clients, for example to place them in regions.
-  if (!base.network.links.empty()) s.workload.clients = base.workload.clients;
-  Keep(base.disk, &s.disk);
-  Keep(base.clocks, &s.clocks);
-  const auto adjust = [&] {
-    if (options.adjust) options.adjust(&s);
-  };
-  // Faults depend on the nodes and groups, so these must be final.
-  adjust();
-  swarm::FitGroups(&s);
-  if (base.cluster == ClusterSpec{}) swarm::LeaveRoom(&s.cluster);
-  adjust();
-  swarm::FitGroups(&s);
-  const bool draws_faults = base.faults == FaultsSpec{};
-  swarm::FaultOrigins origins;
-  if (draws_faults) {
-    const Nanos length = s.run.length;
-    origins = swarm::DrawFaults(seed, options, feature, &s);
-    const bool planned = base.run != RunSpec{} || LastPlanned(base) > 0;
-    if (planned) s.run.length = length;
-    KeepOptions(base, options, &s);
-  }
-  swarm::FitLoad(&s);
-  KeepWorkload(base.workload, &s.workload);
-  adjust();
-  if (draws_faults) CutToLength(&s);
-  swarm::Reconcile(options, origins, &s);
-  return s;
+SwarmDraw DrawSwarm(const FixedKeys& fixed, std::uint64_t seed,
+                    const SwarmOptions& options) {
+  return Draft(fixed, seed, options).Draw();
+}
+
+Scenario DrawSwarm(std::uint64_t seed, const SwarmOptions& options) {
+  const Scenario defaults;
+  return DrawSwarm(FixedKeys(&defaults), seed, options).scenario;
 }
 
 }  // namespace wringer::sim

@@ -6,7 +6,7 @@
 // network, disks and clocks, and turns each family of faults on or off. Each
 // seed is also given to one feature, whose options it gets (features.h).
 //
-//   Scenario s = DrawSwarm(base, seed, options);   // plain data, seed set
+//   Scenario s = DrawSwarm(seed, options);   // plain data, seed set
 //
 // Every group of options has its own random stream, keyed by (seed, group), and
 // always draws all its values. So the random values of a group stay the same if
@@ -22,6 +22,8 @@
 #include <optional>
 
 #include "sim/harness/nemesis/draw.h"
+#include "sim/harness/system/fixed_keys.h"
+#include "sim/harness/system/system.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
@@ -32,20 +34,18 @@ struct SwarmOptions {
   // Also generate faults that the design need not survive: a majority
   // down, clocks beyond the assumed drift, damage on several nodes.
   bool beyond = false;
-  std::optional<ReplicationModel> model;  // if set, always use this model
-  const Feature* feature = nullptr;       // if set, always use this feature
-  // Overrides drawn values before they are made to fit together. It is called
-  // several times for one scenario. May be empty.
-  std::function<void(Scenario*)> adjust;
+  std::optional<ReplicationModel> model{};  // if set, always use this model
+  const Feature* feature = nullptr;         // if set, always use this feature
 };
 
-// Draws the scenario of `seed`, with the seed set. Tables of `base` that differ
-// from the format's defaults are kept, although single values may be changed to
-// fit the drawn design; all other tables are drawn. So an empty base gives the
-// full swarm, and a base that sets only its faults is run with many designs.
-// The script and the mutants of `base` stay, but its expectations are cleared.
-Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
-                   const SwarmOptions& options = {});
+// Draws the scenario of `seed`, with the seed set. It keeps the `fixed` keys.
+// Its faults are the generated ones; they fit the written ones, which the
+// caller must add.
+SwarmDraw DrawSwarm(const FixedKeys& fixed, std::uint64_t seed,
+                    const SwarmOptions& options);
+
+// Draws a scenario without any fixed key.
+Scenario DrawSwarm(std::uint64_t seed, const SwarmOptions& options = {});
 
 }  // namespace wringer::sim
 

@@ -176,7 +176,7 @@ void CheckSparedKinds(const Scenario& scenario,
     for (const std::string& name : guests[i].spare_from) {
       if (name == "*" || FindName<FaultKind>(name)) continue;
       diagnostics->Error(
-          absl::StrCat("guests.", i, ".spare_from"),
+          absl::StrCat("guests.", i, ".exclude_faults"),
           absl::StrCat("unknown fault \"", name, "\""),
           "use a name that `do` accepts, such as \"crash\", or \"*\"");
     }
@@ -228,7 +228,7 @@ void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
       diagnostics->Error(
           path + ".node", absl::StrCat("unknown node \"", command.node, "\""),
           "use a node from [[guests]], \"any\" or \"all\"; \"leader\" requires "
-          "guests.leader_says");
+          "guests.leader_log");
     }
     if (command.run.empty()) {
       diagnostics->Error(path, "`run` is missing", "add run = \"COMMAND\"");
@@ -398,7 +398,7 @@ void CheckFaultsOfGuests(const Scenario& scenario,
         (absl::c_linear_search(fault.nodes, leader) ||
          absl::c_linear_search(fault.partition.isolate, leader))) {
       diagnostics->Error(path, "Wringer cannot tell which node is the leader",
-                         "add leader_says = \"TEXT OF ITS LOG\" to [[guests]], "
+                         "add leader_log = \"TEXT OF ITS LOG\" to [[guests]], "
                          "or name a node");
     }
     if (fault.trigger.kind == FaultTrigger::Kind::kEvent &&

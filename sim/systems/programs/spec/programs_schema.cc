@@ -70,7 +70,7 @@ const Table& OptionTable() {
            .Required(),
        Value<StringListCodec, &S::values>(
            "values",
-           "the values to choose from; without --swarm, the first is used",
+           "the values to choose from; only `fuzz` uses others than the first",
            "[\"10000\", \"10\"]")
            .Required(),
        Value<Maybe<TextCodec>, &S::value>(
@@ -88,7 +88,7 @@ const Table& ReadyTable() {
       {Value<Count32, &S::port>(
            "port", "TCP port that the node must listen on; 0: none", "2379")
            .Between(0, 65535),
-       Value<TextCodec, &S::says>("says", "text that the node must print",
+       Value<TextCodec, &S::says>("log", "text that the node must print",
                                   "\"ready to accept\""),
        Value<OptionalTextCodec, &S::command>(
            "command", "health check that must exit with code 0 on the node",
@@ -184,10 +184,10 @@ const Table& GuestTable() {
            "/project",
            "[\"{here}/build\"]"),
        Value<TextCodec, &S::leader_says>(
-           "leader_says", "text that a node prints when it becomes the leader",
+           "leader_log", "text that a node prints when it becomes the leader",
            "\"became leader\""),
        Value<StringListCodec, &S::spare_from>(
-           "spare_from",
+           "exclude_faults",
            "fault kinds that the swarm never injects on these nodes; \"*\": "
            "all",
            "[\"power-loss\"]"),

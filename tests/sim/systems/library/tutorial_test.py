@@ -57,7 +57,7 @@ class Tutorial(unittest.TestCase):
         def dumps(*settings):
             return "".join(self.call(0, "register_fixed", "scenario", "dump", "--swarm", "--seed", str(seed), *settings)
                            for seed in range(1, 13))
-        said, changed = dumps(), dumps("--set", "faults.random.power-loss.weight=0")
+        said, changed = dumps(), dumps("--set", 'fuzz.exclude=["power-loss"]')
         self.assertIn("network-1", said)
         self.assertEqual(said.count('id = "network-'), changed.count('id = "network-'))
         self.assertIn('do = "power-loss"', said)

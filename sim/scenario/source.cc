@@ -1,0 +1,49 @@
+#include "sim/scenario/source.h"
+
+#include <utility>
+
+#include "engine/settings/binder.h"
+#include "engine/settings/diagnostic.h"
+#include "engine/settings/document.h"
+
+namespace wringer::sim {
+
+struct ScenarioSource::Text {
+  settings::DocValue document;
+  std::string text;
+  std::string name;
+  std::vector<std::string> settings;
+  bool is_file = false;
+};
+
+ScenarioSource::ScenarioSource(settings::DocValue document, Slice text,
+                               Slice name, std::vector<std::string> settings,
+                               bool is_file)
+    : text_(std::make_shared<const Text>(
+          Text{std::move(document), std::string(text), std::string(name),
+               std::move(settings), is_file})) {}
+
+bool ScenarioSource::has_file() const { return text_ && text_->is_file; }
+
+bool ScenarioSource::IsWritten(Slice path) const {
+  return text_ && settings::IsWritten(text_->document, path);
+}
+
+bool ScenarioSource::IsSetting(Slice path) const {
+  return IsWritten(path) && Locate(text_->document, path).span.source != 0;
+}
+
+settings::Diagnostic ScenarioSource::ErrorAt(Slice path, std::string message,
+                                             std::string help) const {
+  const Text none;
+  const Text& text = text_ ? *text_ : none;
+  settings::DiagnosticLog log;
+  log.Error(Locate(text.document, path).span, std::move(message),
+            std::move(help));
+  settings::Diagnostic error =
+      DiagnosticsOf(log, text.text, text.name, text.settings)[0];
+  if (!text.is_file && !IsSetting(path)) error.line = 0;
+  return error;
+}
+
+}  // namespace wringer::sim

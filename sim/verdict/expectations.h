@@ -1,0 +1,20 @@
+// Says for each written key of [expect] whether it held, from the rules'
+// results.
+#ifndef WR_SIM_VERDICT_EXPECTATIONS_H_
+#define WR_SIM_VERDICT_EXPECTATIONS_H_
+
+#include <vector>
+
+#include "sim/scenario/scenario.h"
+#include "sim/verdict/verdict.h"
+
+namespace wringer::sim {
+
+// A key that only permits something, such as `also`, always holds. A key that a
+// generated run has dropped is unjudged.
+std::vector<ExpectationResult> ResultsOfExpectations(const Scenario& scenario,
+                                                     const Verdict& verdict);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_VERDICT_EXPECTATIONS_H_
