@@ -21,6 +21,7 @@ nav:
       - start/quickstart.md
       - start/tutorial.md
   - How-to guides:
+      - how-to/incident.md
       - how-to/programs.md
       - how-to/containers.md
       - how-to/cpp.md
