@@ -413,7 +413,8 @@ std::int64_t Latency::Quantile(std::uint32_t per_million) const {
 }
 
 Latency MeasureLatency(const History& history, bool outside_faults,
-                       const LoadSpan& load) {
+                       const LoadSpan& load, std::int64_t timeout_ns) {
+  constexpr std::int64_t kDayNs = 86'400'000'000'000;
   const std::vector<Interval> faults =
       outside_faults ? FaultTimes(history) : std::vector<Interval>{};
   Latency latency;
@@ -421,7 +422,13 @@ Latency MeasureLatency(const History& history, bool outside_faults,
     for (const auto& call : calls) {
       const std::int64_t to = std::min(call.return_ns, kNeverNs - 1) + 1;
       if (load.Holds(call.call_ns) && !Touches(faults, {call.call_ns, to})) {
-        latency.Add({call.call_ns, call.return_ns, call.outcome}, load.to);
+        const bool gave_up = call.outcome != Outcome::kOk &&
+                             call.return_ns < load.to &&
+                             call.return_ns - call.call_ns >= timeout_ns;
+        latency.Add(
+            {call.call_ns, gave_up ? call.call_ns + kDayNs : call.return_ns,
+             call.outcome},
+            load.to);
       }
     }
   };

@@ -199,8 +199,11 @@ class Latency {
 };
 
 // `outside_faults` leaves out the calls that overlapped an effective fault.
+// For an upper bound, pass the clients' `timeout_ns`: a call that waited that
+// long without success then counts as if it had taken a day.
 Latency MeasureLatency(const History& history, bool outside_faults,
-                       const LoadSpan& load = {});
+                       const LoadSpan& load = {},
+                       std::int64_t timeout_ns = kNeverNs);
 
 }  // namespace wringer::reports
 

@@ -203,7 +203,8 @@ std::string OutageLimitText(const JudgedRun& run, bool reads, bool held) {
                         limit, ")");
   }
   const Streams streams(run.result);
-  return absl::StrCat(ShortDuration(time.length()), " without ",
+  return absl::StrCat(time.to_ns >= streams.end() ? "at least " : "",
+                      ShortDuration(time.length()), " without ",
                       streams.NameOf(streams.all()[stream]), ", starting at ",
                       ShortDuration(time.from_ns), ", exceeds the limit of ",
                       limit);
@@ -325,6 +326,9 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
           ShortDuration(*std::max(
               {expect.latency.p50, expect.latency.p99, expect.latency.max})),
           " overlaps a fault", kRemedy);
+    case Unmeasured::kClientsGaveUp:
+      return "too many calls timed out before they reached the limit; raise "
+             "workload.timeout";
     case Unmeasured::kMostlyWaiting:
       return absl::StrCat("for most of the time, clients waited for ",
                           LeftOutText(level.left_out), kRemedy);

@@ -235,12 +235,25 @@ bool FaultsHideCallsOf(Nanos limit, const RunResult& result) {
                  .max() > limit;
 }
 
-void JudgeLatency(const LatencySpec& spec, const RunResult& result,
+// The first figure that exceeds its limit.
+std::optional<Nanos> FigureAboveLimit(const reports::Latency& latency,
+                                      const LatencySpec& spec) {
+  for (const auto& [measured, limit] :
+       {std::pair(latency.Quantile(500'000), spec.p50),
+        std::pair(latency.Quantile(990'000), spec.p99),
+        std::pair(latency.max(), spec.max)}) {
+    if (limit && measured > *limit) return measured;
+  }
+  return std::nullopt;
+}
+
+void JudgeLatency(const Scenario& scenario, const RunResult& result,
                   Verdict* verdict) {
   constexpr Rule kRule = Rule::kExpectLatency;
+  const LatencySpec& spec = scenario.expect.latency;
+  const reports::LoadSpan load{.from = 0, .to = result.load_ended};
   const reports::Latency latency =
-      reports::MeasureLatency(result.history, spec.outside_faults,
-                              {.from = 0, .to = result.load_ended});
+      reports::MeasureLatency(result.history, spec.outside_faults, load);
   if (latency.count() == 0) {
     return AddUnmeasured(kRule, Unmeasured::kNothingAsked, verdict);
   }
@@ -248,10 +261,11 @@ void JudgeLatency(const LatencySpec& spec, const RunResult& result,
   level.p50 = latency.Quantile(500'000);
   level.p99 = latency.Quantile(990'000);
   level.max = latency.max();
-  for (const auto& [measured, limit] :
-       {std::pair(level.p50, spec.p50), std::pair(level.p99, spec.p99),
-        std::pair(level.max, spec.max)}) {
-    if (!level.missed && limit && measured > *limit) level.missed = measured;
+  level.missed = FigureAboveLimit(latency, spec);
+  const reports::Latency upper_bound = reports::MeasureLatency(
+      result.history, spec.outside_faults, load, scenario.workload.timeout);
+  if (!level.missed && FigureAboveLimit(upper_bound, spec)) {
+    return AddUnmeasured(kRule, Unmeasured::kClientsGaveUp, verdict);
   }
   if (level.missed || !spec.outside_faults)
     return Add(kRule, !level.missed, verdict);
@@ -505,7 +519,7 @@ void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
   if (expect.disk_free) JudgeDisks(scenario, result, verdict);
   const LatencySpec& latency = expect.latency;
   if (latency.p50 || latency.p99 || latency.max)
-    JudgeLatency(latency, result, verdict);
+    JudgeLatency(scenario, result, verdict);
 }
 
 }  // namespace wringer::sim

@@ -24,7 +24,8 @@ enum class Unmeasured : std::uint8_t {
   kNoWindow,        // calls lie outside faults, but no whole window does
   kFaultsHideSlow,  // every call above the latency limit touches a fault
   kMostlyWaiting,   // clients mostly waited for such calls
-  kNoLongTime,      // no judged time is longer than lag.catch_up
+  kClientsGaveUp,  // calls that timed out might have exceeded the latency limit
+  kNoLongTime,     // no judged time is longer than lag.catch_up
   kNothingWritten,
   kOutageGoesOn,    // the load ended during an outage
   kClientsBlocked,  // no read was tried, because the clients waited for writes

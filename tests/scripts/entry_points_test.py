@@ -281,7 +281,7 @@ class Nightly(Machine):
 
     def test_the_swarm_runs_the_seeds_of_the_day(self):
         self.run_script("scripts/checks/nightly", "swarm", "--runs", "5")
-        self.assertRegex(self.out, r"sweep --swarm --seeds (\d{8})000000\.\.(\1)049999 --runs 5")
+        self.assertRegex(self.out, r"fuzz --seeds (\d{8})000000\.\.(\1)049999 --runs 5")
 
     def test_an_unknown_check_is_refused_before_anything_is_built(self):
         self.assertEqual(self.run_script("scripts/checks/nightly", "all"), 2)

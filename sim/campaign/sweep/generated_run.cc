@@ -85,6 +85,12 @@ void AddWrittenFaults(const FaultsSpec& written, Scenario* s) {
   }
 }
 
+bool HasOutcomes(const ExpectSpec& expect) {
+  return absl::c_any_of(StatedKeys(expect), [](Slice key) {
+    return ClassOfExpectation(key) == ExpectationClass::kOutcome;
+  });
+}
+
 void KeepGuarantees(Scenario* s) {
   for (const Slice key : StatedKeys(s->expect)) {
     if (ClassOfExpectation(key) == ExpectationClass::kGuarantee) continue;
@@ -204,10 +210,13 @@ ParseResult GenerateRun(const Scenario& base, std::uint64_t seed,
 
 bool NeedsRunAsWritten(const Scenario& base) {
   return base.source.has_file() &&
-         (base.faults != FaultsSpec{} ||
-          absl::c_any_of(StatedKeys(base.expect), [](Slice key) {
-            return ClassOfExpectation(key) == ExpectationClass::kOutcome;
-          }));
+         (base.faults != FaultsSpec{} || HasOutcomes(base.expect));
+}
+
+bool NeedsEverySeedAsWritten(const Scenario& base) {
+  // An expected violation belongs to the file's seed.
+  return base.faults.random && HasOutcomes(base.expect) &&
+         !base.expect.violation;
 }
 
 Scenario WithRandomFaultsListed(Scenario scenario) {

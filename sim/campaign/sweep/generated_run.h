@@ -26,6 +26,10 @@ ParseResult GenerateRun(const Scenario& base, std::uint64_t seed,
 // judge those, so fuzzing first runs it once as it is written.
 bool NeedsRunAsWritten(const Scenario& base);
 
+// True if one such run is not enough, because the limits apply to random
+// faults.
+bool NeedsEverySeedAsWritten(const Scenario& base);
+
 // Lists the faults that [faults.random] draws for the scenario's seed after the
 // timeline. The digest and the verdict do not change.
 Scenario WithRandomFaultsListed(Scenario scenario);

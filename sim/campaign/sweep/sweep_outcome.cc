@@ -86,7 +86,9 @@ std::vector<std::string> MarksMissed(const SeedPlan& plan, const Tally& tally) {
   });
   for (const PlannedScenario& planned : plan.scenarios()) {
     const auto ran = tally.scenarios.find(planned.path);
-    if (planned.pinned || ran == tally.scenarios.end()) continue;
+    if (planned.pinned || !planned.as_written.empty() ||
+        ran == tally.scenarios.end())
+      continue;
     if (ran->second.inconclusive == ran->second.runs) continue;
     for (const Mark mark : planned.scenario.expect.marks) {
       const std::string name(Info(mark).name);
@@ -106,7 +108,7 @@ std::vector<StepCoverage> StepsMissed(const SeedPlan& plan,
   std::vector<StepCoverage> steps;
   for (const PlannedScenario& planned : plan.scenarios()) {
     // A single run with a missed step is inconclusive by itself.
-    if (planned.pinned) continue;
+    if (planned.pinned || !planned.as_written.empty()) continue;
     const auto tallies = TalliesOf(planned.path, plan, tally);
     for (const FaultSpec& fault : planned.scenario.faults.timeline) {
       StepCoverage step{.file = planned.path, .id = fault.id, .reason = ""};

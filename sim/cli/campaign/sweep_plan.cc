@@ -55,11 +55,15 @@ bool AddFuzzed(const CommonOptions& common, const SweepOptions& options,
   PrintDiagnostics(common, first.diagnostics);
   if (!first.ok()) return false;
   if (sim::NeedsRunAsWritten(*base)) {
-    scenarios->push_back({.path = path + " (as written)",
-                          .scenario = *base,
-                          .identity = sim::IdentityOf(*base),
-                          .pinned = base->seed.value_or(options.first_seed),
-                          .as_written = path});
+    const bool every_seed = sim::NeedsEverySeedAsWritten(*base);
+    scenarios->push_back(
+        {.path = path + " (as written)",
+         .scenario = *base,
+         .identity = sim::IdentityOf(*base),
+         .pinned = every_seed
+                       ? std::nullopt
+                       : std::optional(base->seed.value_or(options.first_seed)),
+         .as_written = path});
   }
   scenarios->push_back({path, *base, IdentityOf(*base, options), {}});
   return true;

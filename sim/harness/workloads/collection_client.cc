@@ -17,6 +17,8 @@ using reports::Phase;
 constexpr int kReleaseAttempts = 3;
 // After so many refusals, a lock that no client holds is left behind.
 constexpr int kMaxRefusalsWithoutHolder = 8;
+// If one call in ten fails, so many fail in a row once in 10^8 calls.
+constexpr int kMaxDrainErrors = 8;
 // A drain gives up after this many dequeues for each enqueue of the run.
 constexpr std::uint64_t kMaxDrainFactor = 2;
 constexpr char kScratchKey[] = "scratch";
@@ -209,10 +211,15 @@ absl::Status CollectionClient::FinalRead(DataType type) {
         return call.type == DataType::kQueue &&
                call.kind == ExchangeKind::kWrite;
       });
-  for (std::uint64_t i = 0; i <= kMaxDrainFactor * std::uint64_t(enqueues);
-       ++i) {
-    WR_ASSIGN_OR_RETURN(const bool found, Dequeue(Phase::kFinal));
-    if (!found) return absl::OkStatus();
+  // A long drain on a lossy network must not use up the time for one request,
+  // so it continues after errors as long as it makes progress.
+  int errors_left = 0;
+  for (std::uint64_t i = 0; i <= kMaxDrainFactor * std::uint64_t(enqueues);) {
+    const absl::StatusOr<bool> found = Dequeue(Phase::kFinal);
+    if (!found.ok() && errors_left-- > 0) continue;
+    if (!found.ok() || !*found) return found.status();
+    errors_left = kMaxDrainErrors;
+    ++i;
   }
   return UnknownEffect("the queue never becomes empty");
 }

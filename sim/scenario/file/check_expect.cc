@@ -11,28 +11,23 @@ namespace {
 
 void CheckExpectedViolation(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const ExpectSpec& e = s.expect;
-  constexpr Slice kPath = "expect.violation";
-  if (!e.violation) return;
-  if (s.regression) {
-    diagnostics->Error(kPath,
+  if (e.violation && s.regression) {
+    diagnostics->Error("expect.violation",
                        "a scenario with [regression] cannot expect a violation",
                        "use [regression] for fixed bugs, and `violation` for "
                        "gallery examples");
   }
-  const bool lost_also = absl::c_linear_search(e.also, "safety/lost-ack");
-  if ((lost_also || *e.violation == "safety/lost-ack") && e.lost_acks == 0) {
-    diagnostics->Error("expect.lost_acks",
-                       absl::StrCat("lost_acks = 0 contradicts ",
-                                    lost_also ? "also" : "violation",
-                                    " = \"safety/lost-ack\""),
+  const auto check = [&](Slice key, Slice value, Slice id) {
+    if (e.violation != id && !absl::c_linear_search(e.also, id)) return;
+    diagnostics->Error(absl::StrCat("expect.", key),
+                       absl::StrCat(key, " = ", value, " contradicts ",
+                                    e.violation == id ? "violation" : "also",
+                                    " = \"", id, "\""),
                        "remove one of them");
-  }
-  if (*e.violation == "safety/non-linearizable" &&
-      e.consistency == Consistency::kLinearizable) {
-    diagnostics->Error("expect.consistency",
-                       "consistency = \"linearizable\" contradicts violation = "
-                       "\"safety/non-linearizable\"",
-                       "remove one of them");
+  };
+  if (e.lost_acks == 0) check("lost_acks", "0", "safety/lost-ack");
+  if (e.consistency == Consistency::kLinearizable) {
+    check("consistency", "\"linearizable\"", "safety/non-linearizable");
   }
 }
 

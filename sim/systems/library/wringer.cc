@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/functional/function_ref.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/campaign/sweep/generated_run.h"
@@ -35,6 +36,80 @@ std::string FailureText(const sim::RunRecord& record) {
   return absl::StrCat(
       record.violation.empty() ? "inconclusive" : record.violation, ": ",
       record.summary);
+}
+
+enum class Runs : std::uint8_t {
+  kGenerated,
+  kAsWritten,
+  kBeforeFuzzing,  // as written; coverage is left to the generated runs
+};
+
+// Returns the first failure in the runs of `base`, or in runs generated from
+// it.
+std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
+                           Runs runs) {
+  const char* const asked = std::getenv("WRINGER_SEED");
+  const auto only = asked == nullptr ? std::nullopt : sim::ParseSeed(asked);
+  std::string again;
+  abort_line = &again;
+  const auto on_abort = std::signal(SIGABRT, PrintSeed);
+  const absl::Cleanup restore = [on_abort] { std::signal(SIGABRT, on_abort); };
+  fiber::StackReserve stacks;
+  std::string untested = "no seed was run";
+  std::map<std::string, std::uint64_t> checks;
+  std::map<std::string, std::uint64_t> missed;  // runs, by the id of the step
+  for (std::uint64_t i = 1; i <= (only ? 1 : seeds); ++i) {
+    const std::uint64_t seed = only.value_or(i);
+    again = absl::StrCat("repeat it with WRINGER_SEED=", seed, "\n");
+    const sim::ParseResult drawn = runs == Runs::kGenerated
+                                       ? sim::GenerateRun(base, seed)
+                                       : sim::ParseResult{base, {}};
+    if (!drawn.ok()) return settings::Render(drawn.diagnostics);
+    const sim::OneRun run{*drawn.scenario, seed, again, /*marks_over_all=*/true,
+                          &stacks};
+    const sim::RunRecord record = sim::RunAndJudge(run);
+    const bool replays = i == 1 || i == seeds;
+    if (replays && sim::RunAndJudge(run).digest != record.digest) {
+      return absl::StrCat(
+          "seed ", seed,
+          ": two runs differ, so the code is not deterministic. "
+          "Use Node's clock and random numbers, and no globals");
+    }
+    const std::string failure = FailureText(record);
+    if (!failure.empty()) {
+      return absl::StrCat("seed ", seed, ": ", failure, "; ", again);
+    }
+    if (runs == Runs::kBeforeFuzzing) continue;
+    for (const auto& [id, why] : record.missed_steps) {
+      if (++missed[id] < (only ? 1 : seeds)) continue;
+      return absl::StrCat("step \"", id, "\" did not happen in any run: ", why);
+    }
+    if (!untested.empty()) untested = record.untested;
+    for (const auto& [check, tested] : record.checks) checks[check] += tested;
+  }
+  if (runs == Runs::kBeforeFuzzing) return "";
+  if (!untested.empty()) return "nothing was tested: " + untested;
+  for (const auto& [check, tested] : checks) {
+    if (only || tested > 0 || !absl::StartsWith(check, sim::kSometimesPrefix)) {
+      continue;
+    }
+    return absl::StrCat("no run reached ", check);
+  }
+  return "";
+}
+
+// Calls `search` with the parsed scenario, or returns its errors.
+std::string WithScenario(
+    const Simulation::Parts& parts, Slice text,
+    absl::FunctionRef<std::string(const sim::Scenario&)> search) {
+  if (parts.servers == 0) return "call Servers() first";
+  const sim::LibrarySystem system(&parts);
+  const sim::SystemRegistration known(&system,
+                                      sim::SystemRegistration::kDefault);
+  const sim::ParseResult base = sim::ParseScenario(
+      text, "scenario", {.settings = {"format=1", "name=test"}});
+  return base.ok() ? search(*base.scenario)
+                   : settings::Render(base.diagnostics);
 }
 
 }  // namespace
@@ -70,63 +145,22 @@ int Simulation::Main(int argc, char** argv) const {
 
 std::string Simulation::FirstFailure(std::uint64_t seeds,
                                      Slice scenario) const {
-  if (parts_.servers == 0) return "call Servers() first";
-  const sim::LibrarySystem system(&parts_);
-  const sim::SystemRegistration known(&system,
-                                      sim::SystemRegistration::kDefault);
-  const sim::ParseResult base = sim::ParseScenario(
-      scenario, "scenario", {.settings = {"format=1", "name=test"}});
-  if (!base.ok()) return settings::Render(base.diagnostics);
-  const char* const asked = std::getenv("WRINGER_SEED");
-  const auto only = asked == nullptr ? std::nullopt : sim::ParseSeed(asked);
-  std::string again;
-  abort_line = &again;
-  const auto on_abort = std::signal(SIGABRT, PrintSeed);
-  const absl::Cleanup restore = [on_abort] { std::signal(SIGABRT, on_abort); };
-  fiber::StackReserve stacks;
-  std::string untested = "no seed was run";
-  std::map<std::string, std::uint64_t> checks;
-  std::map<std::string, std::uint64_t> missed;  // runs, by the id of the step
-  if (sim::NeedsRunAsWritten(*base.scenario)) {
-    const std::string failure =
-        FailureText(sim::RunAndJudge({*base.scenario, only.value_or(1), "",
-                                      /*marks_over_all=*/true, &stacks}));
-    if (!failure.empty()) return "as written: " + failure;
-  }
-  for (std::uint64_t i = 1; i <= (only ? 1 : seeds); ++i) {
-    const std::uint64_t seed = only.value_or(i);
-    again = absl::StrCat("repeat it with WRINGER_SEED=", seed, "\n");
-    const sim::ParseResult drawn = sim::GenerateRun(*base.scenario, seed);
-    if (!drawn.ok()) return settings::Render(drawn.diagnostics);
-    const sim::OneRun run{*drawn.scenario, seed, again, /*marks_over_all=*/true,
-                          &stacks};
-    const sim::RunRecord record = sim::RunAndJudge(run);
-    const bool replays = i == 1 || i == seeds;
-    if (replays && sim::RunAndJudge(run).digest != record.digest) {
-      return absl::StrCat(
-          "seed ", seed,
-          ": two runs differ, so the code is not deterministic. "
-          "Use Node's clock and random numbers, and no globals");
+  return WithScenario(parts_, scenario, [seeds](const sim::Scenario& base) {
+    if (sim::NeedsRunAsWritten(base)) {
+      const std::string failure =
+          FirstFailureOf(base, sim::NeedsEverySeedAsWritten(base) ? seeds : 1,
+                         Runs::kBeforeFuzzing);
+      if (!failure.empty()) return "as written, " + failure;
     }
-    const std::string failure = FailureText(record);
-    if (!failure.empty()) {
-      return absl::StrCat("seed ", seed, ": ", failure, "; ", again);
-    }
-    for (const auto& [id, why] : record.missed_steps) {
-      if (++missed[id] < (only ? 1 : seeds)) continue;
-      return absl::StrCat("step \"", id, "\" did not happen in any run: ", why);
-    }
-    if (!untested.empty()) untested = record.untested;
-    for (const auto& [check, tested] : record.checks) checks[check] += tested;
-  }
-  if (!untested.empty()) return "nothing was tested: " + untested;
-  for (const auto& [check, tested] : checks) {
-    if (only || tested > 0 || !absl::StartsWith(check, sim::kSometimesPrefix)) {
-      continue;
-    }
-    return absl::StrCat("no run reached ", check);
-  }
-  return "";
+    return FirstFailureOf(base, seeds, Runs::kGenerated);
+  });
+}
+
+std::string Simulation::FirstFailureAsWritten(std::uint64_t seeds,
+                                              Slice scenario) const {
+  return WithScenario(parts_, scenario, [seeds](const sim::Scenario& base) {
+    return FirstFailureOf(base, seeds, Runs::kAsWritten);
+  });
 }
 
 }  // namespace wringer

@@ -61,16 +61,17 @@ class Simulation {
     return *this;
   }
 
-  // The command line: run, sweep, replay, verify, shrink, explain, scenario and
-  // serve. Returns the exit code.
+  // The command line: run, sweep, fuzz, replay, verify, shrink, explain,
+  // scenario and serve. Returns the exit code.
   int Main(int argc, char** argv) const;
 
-  // For unit tests: runs the seeds 1 to `seeds`, or only $WRINGER_SEED, in this
-  // process. `scenario` is TOML without `format` and `name`; the swarm
-  // generates the network and the faults if it has none. Returns "" if all runs
-  // pass. Otherwise returns the seed and the violation of the first that does
-  // not.
+  // For unit tests: fuzzes with the seeds 1 to `seeds`, or only $WRINGER_SEED,
+  // in this process. `scenario` is TOML without `format` and `name`, and is
+  // treated as `fuzz` treats a file. Returns "" if all runs pass. Otherwise
+  // returns the seed and the violation of the first that does not.
   std::string FirstFailure(std::uint64_t seeds, Slice scenario = "") const;
+  // Like `sweep`: generates no faults, and varies no settings.
+  std::string FirstFailureAsWritten(std::uint64_t seeds, Slice scenario) const;
 
   struct End {
     std::string name;

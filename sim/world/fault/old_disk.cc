@@ -85,6 +85,7 @@ class OldDiskInjector : public Injector {
       effect_.count += changed;
       if (!noticed) effect_.silent_losses += changed;
     }
+    restored_ = !nodes.empty();
     if (effect_.count == 0) return;
     // If a whole group has only old copies, no replica can detect the loss.
     for (const NodeId node : nodes) {
@@ -100,6 +101,7 @@ class OldDiskInjector : public Injector {
   FaultEffect effect() const override {
     FaultEffect effect = effect_;
     effect.masked = masked_;
+    effect.missed = !restored_;
     if (!ended_ && effect.masked.empty()) {
       effect.masked = "the copy was not restored";
     }
@@ -111,6 +113,7 @@ class OldDiskInjector : public Injector {
   std::vector<std::pair<NodeId, DurableImage>> copies_;
   Nanos began_ = 0;
   bool ended_ = false;
+  bool restored_ = false;
   FaultEffect effect_;
 };
 
@@ -137,7 +140,8 @@ class ForeignDiskInjector : public Injector {
     }
     effect_.masked = masked_;
     effect_.count = swapped_.size();
-    if (effect_.count == 0) return;
+    effect_.missed = swapped_.empty();
+    if (effect_.missed) return;
     effect_.text = absl::StrCat("started with a copy of the disk of ",
                                 NodeName(fault.disk_of));
   }

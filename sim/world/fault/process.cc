@@ -208,7 +208,8 @@ class PauseInjector : public Injector {
 
   FaultEffect effect() const override {
     FaultEffect effect{.count = 0, .text = {}, .masked = masked_};
-    if (paused_.empty() && ended_ < 0) return effect;
+    effect.missed = paused_.empty() && ended_ < 0;
+    if (effect.missed) return effect;
     const Nanos until =
         paused_.empty() ? ended_ : context_.cluster->world().now();
     effect.count = static_cast<std::uint64_t>(until - began_);
@@ -281,7 +282,6 @@ class KillProcessInjector : public Injector {
           RandomKey(context_.key, Purpose("fault.process"), node.value()));
       if (victim.empty()) {
         Mask(node, " had no such process");
-        missed_ = true;
       } else {
         victims_.push_back(std::move(victim));
       }
@@ -294,13 +294,12 @@ class KillProcessInjector : public Injector {
                         ? ""
                         : "killed " + absl::StrJoin(victims_, ", "),
             .masked = masked_,
-            .missed = missed_ && victims_.empty()};
+            .missed = victims_.empty()};
   }
 
  private:
   InjectorContext context_;
   std::vector<std::string> victims_;
-  bool missed_ = false;  // a running node had no such process
 };
 
 }  // namespace

@@ -104,7 +104,7 @@ class OtherRepositories(WithArchive):
     def github(self, branch):
         action = workflow_file.parse(pathlib.Path(house.SOURCE, ACTION).read_text(encoding="utf-8"))
         [step] = [one for one in action["runs"]["steps"] if one["name"] == "Sweep"]
-        given = {"PROGRAM": "wringer", "SCENARIOS": "scenarios/", "DURATION": "1h",
+        given = {"PROGRAM": "wringer", "COMMAND": "sweep", "SCENARIOS": "scenarios/", "DURATION": "1h",
                  "ARGUMENTS": "--runs 2", "WRINGER_BRANCH": branch, "WRINGER_MAIN_BRANCH": "main"}
         self.assertEqual(set(given), set(step["env"]))
         return self.sh(step["run"], GITHUB_ACTION_PATH=os.path.dirname(f"{house.SOURCE}/{ACTION}"),

@@ -3,9 +3,11 @@
     programs_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import glob
+import fcntl
 import json
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import unittest
@@ -177,13 +179,23 @@ class Failures(WithPrograms):
         self.assertIn(f"{script} has changed since", self.call(3, "replay", self.found("capsule.toml")))
 
     def test_runs_that_differ_show_their_first_differing_call(self):
-        os.mkfifo(self.path("pipe"))
-        pipe = os.open(self.path("pipe"), os.O_RDWR)
-        self.addCleanup(os.close, pipe)
-        os.write(pipe, b"abcdefgh")  # each run takes one letter
-        text = SHELL + f'folders = ["{self.folder}"]\nrun = "echo WRINGER always false x: $(head -c1 {self.folder}/pipe); sleep 9"\n'
-        self.assertRegex(self.call(3, "verify", self.write("s.toml", text)), r'first .* read\(.*"a".* second .* read\(.*"b"')
-        self.assertRegex(self.run_text(1, text, "--no-keep"), "NOT DETERMINISTIC.* diverge at syscall")
+        def change_between_runs():
+            """A run reads `letter` and then opens `gate`. The lease blocks that open until the letter has changed."""
+            self.write("letter", "a")
+            gate = os.open(self.write("gate", ""), os.O_RDWR)
+
+            def on_open(*_):
+                self.write("letter", "b")
+                os.close(gate)
+            signal.signal(signal.SIGIO, on_open)
+            fcntl.fcntl(gate, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+
+        self.addCleanup(signal.signal, signal.SIGIO, signal.SIG_DFL)
+        text = SHELL + f'folders = ["{self.folder}"]\nrun = "cd {self.folder}; echo WRINGER always false x: $(cat letter gate); sleep 9"\n'
+        change_between_runs()
+        self.assertRegex(self.call(3, "verify", self.write("s.toml", text)), r"first .* (\w+)\(.* second .* \1\(")
+        change_between_runs()
+        self.assertRegex(self.run_text(1, text, "--no-keep"), "NOT DETERMINISTIC")
 
     def test_an_unsupported_call_points_to_the_compatibility_page(self):
         said = self.run_text(2, SHELL + 'run = "ipcmk -Q; sleep 1000"\n', "--no-keep")

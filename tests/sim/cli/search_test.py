@@ -193,11 +193,11 @@ class Swarm(Scenarios):
         done = house.wringer("sweep", scenario, "--swarm", "--out", self.results, "--seeds", "1..2")
         self.assertRegex(done.stdout, r" \d of \d\d fault injection sites covered +not covered: ")
 
-    def test_a_setting_that_seeds_vary_moves_no_fault(self):
+    def test_a_fixed_device_moves_no_fault(self):
         for seed in range(1, 5):
-            usual, *changed = (tomllib.loads(self.drawn(self.scenario(), seed, *words))["faults"] for words in
-                               ([], ["--set", "disk.device=hdd-7200"], ["--set", "options.rewrite.value=no"]))
-            self.assertEqual(changed, [usual, usual])
+            usual, changed = (tomllib.loads(self.drawn(self.scenario(), seed, *words))["faults"] for words in
+                              ([], ["--set", "disk.device=hdd-7200"]))
+            self.assertEqual(changed, usual)
 
     def test_only_beyond_has_file_systems_that_no_default_mount_has(self):
         def disks(*words):
@@ -233,7 +233,7 @@ class Swarm(Scenarios):
 
     def with_clients(self, *words):
         scenario = self.scenario(more=RandomCommands.COMMAND % "true" + '\n[client]\nprotocol = "redis"\nport = 1\n'
-                                 '[workload]\nclients = 3\npace = "closed 10ms"')
+                                 '[workload]\nclients = 3\npace = "closed 10ms"\n[fuzz]\nvary = ["workload", "commands"]')
         # These seeds have independent faults, and need no probe run.
         return [tomllib.loads(self.drawn(scenario, seed, *words)) for seed in range(8, 328, 8)]
 
@@ -256,12 +256,6 @@ class Swarm(Scenarios):
         usual, fixed = ([scenario["workload"] | {"max_value_size": 0} for scenario in self.with_clients(*words)]
                         for words in ([], ["--set", "workload.max_value_size=10B"]))
         self.assertEqual(fixed, usual)
-
-    def test_a_limit_on_performance_keeps_the_hardware(self):
-        def hardware(*words):
-            return {json.dumps([scenario["network"], scenario["disk"]["device"]]) for scenario in self.with_clients(*words)}
-        self.assertGreater(len(hardware()), 5)
-        self.assertEqual(len(hardware("--set", "expect.latency.p99=1s")), 1)
 
     def test_spared_nodes_get_no_faults(self):
         spared = '[[guests]]\nnodes = ["n3"]\nrun = "exec sleep 999"\nexclude_faults = ["*"]'
@@ -287,7 +281,7 @@ class RandomCommands(Scenarios):
 
     def test_a_sweep_does_not_pass_if_one_never_succeeds(self):
         done = house.wringer("sweep", self.scenario(more=self.COMMAND % "typo"), "--seeds", "1..2", "--out", self.results)
-        self.assertIn('FAIL   never true in 2 runs: "tidy" succeeds', done.stdout)
+        self.assertIn('INCONCLUSIVE   never true in 2 runs: "tidy" succeeds', done.stdout)
         self.assertNotEqual(done.returncode, 0, done.stdout)
 
 

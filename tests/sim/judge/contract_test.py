@@ -195,6 +195,23 @@ class Expectations(ContractTest):
         done = self.call("fuzz", keys | {"expect.write_outage": "2500ms"}, "--seeds", 1)
         self.assertIn("expect.write_outage held as written; not judged under generated faults", done.stdout)
 
+    @unittest.skipIf(HAS_GUESTS, "it takes many runs")
+    def test_fuzzing_judges_limits_on_random_faults_with_every_seed(self):
+        keys = LIGHT_LOAD | {"faults.random.pause": {"weight": 1, "for": "1s"}, "faults.random.gap": "500ms", "expect.latency.max": "500ms"}
+        codes = [self.run_json(keys, seed=seed)[0] for seed in range(1, 13)]
+        lucky = {"seed": codes.index(0) + 1} if 0 in codes else {}
+        self.assertIn(1, codes)
+        self.assertEqual(self.call("fuzz", keys | lucky, "--seeds", 12).returncode, 1)
+
+    @unittest.skipIf(SYSTEM != "kv", "other clients do not retry")
+    def test_a_short_timeout_does_not_hide_slow_calls(self):
+        keys = {"faults.timeline": [PAUSE | {"node": "all"}], "workload.pace": "open 100/s", "workload.retries": 0, "expect.latency.p99": "100ms"}
+        self.assertEqual([self.run_json(keys | {"workload.timeout": timeout})[0] for timeout in ("1s", "20ms")], [1, 4])
+
+    @unittest.skipIf(SYSTEM != "kv", "the rule does not depend on the system")
+    def test_a_guarantee_cannot_also_be_permitted_to_fail(self):
+        self.assertIsNone(self.dump({"expect.lost_acks": 0, "expect.also": ["safety/lost-ack"]}))
+
 
 class Steps(ContractTest):
     def test_a_missed_step_makes_a_pass_inconclusive_unless_it_is_optional(self):
@@ -206,6 +223,16 @@ class Steps(ContractTest):
             self.assertEqual(done.returncode, 4, done.stdout)
             self.assertIn('step "never"', done.stdout)
         self.assertIn('step "never" happened in 0 of 3 runs', self.call("fuzz", keys, "--seeds", 2).stdout)
+
+    def test_a_node_that_is_down_cannot_be_paused(self):
+        crash = {"at": "900ms", "do": "crash", "node": "n2", "for": "200ms"}
+        done = self.call("run", LIGHT_LOAD | {"faults.timeline": [crash, PAUSE]}, "--seed", 1)
+        self.assertEqual(done.returncode, 4, done.stdout)
+
+    @unittest.skipIf(SYSTEM != "programs", "other systems report their leader")
+    def test_a_role_requires_a_known_leader(self):
+        for role in "leader", "follower", "followers", "old-leader":
+            self.assertIsNone(self.dump({"faults.timeline": [PAUSE | {"node": role}]}), role)
 
     def test_a_generated_timeline_begins_with_the_written_one(self):
         wipe = {"id": "wipe", "at": "2s", "do": "wipe", "node": "n1", "for": "100ms"}

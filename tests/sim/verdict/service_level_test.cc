@@ -118,6 +118,9 @@ TEST_F(ServiceLevelTest, ALineSaysHowMuchTimeFaultsLeftToJudge) {
   scenario_.expect.throughput.min = 90;
   scenario_.expect.lag.max = 1000;
   scenario_.expect.latency.p99 = kSecond;
+  scenario_.expect.throughput.outside_faults = true;
+  scenario_.expect.lag.outside_faults = true;
+  scenario_.expect.latency.outside_faults = true;
   s_.history.AddFault({.id = "a", .start_ns = 5 * kSecond, .effective = true});
   Seal();
   int said = 0;
@@ -157,7 +160,7 @@ TEST_F(ServiceLevelTest, ADipOfTheLagIsNotCatchingUp) {
   EXPECT_FALSE(failing({{0, 2900}, {3200, 3210}, {3500, 3510}}));
 }
 
-TEST_F(ServiceLevelTest, LagDuringAFaultCountsOnlyIfTheScenarioSaysSo) {
+TEST_F(ServiceLevelTest, LagDuringAFaultCountsUnlessTheScenarioExcludesIt) {
   result_.curves.nodes[2].lag_spells = {
       {.first = 12 * kSecond, .last = 12'990 * kMillisecond, .greatest = 2000}};
   scenario_.expect.lag.max = 1000;
@@ -165,13 +168,14 @@ TEST_F(ServiceLevelTest, LagDuringAFaultCountsOnlyIfTheScenarioSaysSo) {
                        .start_ns = 12 * kSecond,
                        .stop_ns = 13 * kSecond - 1,
                        .effective = true});
-  EXPECT_EQ(Failing(), "");
-  scenario_.expect.lag.outside_faults = false;
   EXPECT_EQ(Failing(), "expectation/lag");
+  scenario_.expect.lag.outside_faults = true;
+  EXPECT_EQ(Failing(), "");
 }
 
 TEST_F(ServiceLevelTest, LagIsNotMeasuredIfFaultsLeaveTooLittleTime) {
   scenario_.expect.lag = {.max = 1000, .catch_up = kSecond};
+  scenario_.expect.lag.outside_faults = true;
   s_.history.AddFault({.id = "away", .start_ns = kSecond, .effective = true});
   Seal();
   EXPECT_TRUE(Judge(scenario_, result_).undecided());

@@ -143,9 +143,8 @@ TEST_F(UntestedTest, FaultsWithoutAnEffectTestNothing) {
   const Verdict verdict = Judged();
   EXPECT_TRUE(verdict.undecided());
   EXPECT_EQ(LineOf(verdict, "faults"), "0 of 2 planned faults had an effect");
-  // Random faults may have nothing to hit.
   scenario_.faults.random.emplace();
-  EXPECT_TRUE(Judged().passed());
+  EXPECT_TRUE(Judged().undecided());
   scenario_.faults.random.reset();
   AddFault(1);
   EXPECT_TRUE(Judged().passed());

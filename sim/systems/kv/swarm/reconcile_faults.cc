@@ -196,6 +196,24 @@ void WidenDriftBound(Scenario* s) {
   }
 }
 
+// Generated steps drift as far as a fixed bound allows, and no further.
+void ClampDriftSteps(const FixedKeys& fixed, const FaultOrigins& origins,
+                     Scenario* s) {
+  const ReplicationSpec& base = Kv(fixed.base()).replication;
+  const bool raft = DesignOf(*s).facts().votes;
+  if (!fixed.Has(raft ? "replication.raft.drift_bound"
+                      : "replication.primary_backup.drift_bound"))
+    return;
+  const std::int64_t bound =
+      raft ? base.raft.drift_bound : base.primary_backup.drift_bound;
+  for (FaultSpec& fault : s->faults.timeline) {
+    if (fault.kind == FaultKind::kClockDrift &&
+        origins.Of(fault) != Origin::kWritten) {
+      fault.rate = std::clamp(fault.rate, -bound, bound);
+    }
+  }
+}
+
 // Makes the drift bound cover the drift of the run. If the bound is fixed, the
 // drawn drift is halved instead, until the design keeps the same guarantees.
 void FitDrift(const FixedKeys& fixed, Scenario* s) {
@@ -374,6 +392,7 @@ void KeepWithinContract(const FixedKeys& fixed, const FaultOrigins& origins,
   LeaveOutRefusals(fixed, origins, s);
   FailAlone(origins, &s->faults.timeline);
   LetMarkersBeWritten(origins, s);
+  ClampDriftSteps(fixed, origins, s);
   FitDrift(fixed, s);
 }
 

@@ -387,16 +387,25 @@ void WarnOfDrivers(const Scenario& scenario, const FaultSpec& fault, Slice path,
   }
 }
 
+bool DependsOnLeader(FaultSpec fault) {
+  bool depends = false;
+  ForEachTarget(&fault, [&depends](const Target& target) {
+    using enum Role;
+    for (const Role role :
+         {kLeader, kLeaders, kOldLeader, kFollower, kFollowers}) {
+      depends |= target == Target::Of(role);
+    }
+  });
+  return depends;
+}
+
 void CheckFaultsOfGuests(const Scenario& scenario,
                          DiagnosticsByPath* diagnostics) {
-  const Target leader = Target::Of(Role::kLeader);
   const std::vector<FaultSpec>& timeline = scenario.faults.timeline;
   for (std::size_t i = 0; i < timeline.size(); ++i) {
     const FaultSpec& fault = timeline[i];
     const std::string path = absl::StrCat("faults.timeline.", i);
-    if (!KnowsLeader(scenario) &&
-        (absl::c_linear_search(fault.nodes, leader) ||
-         absl::c_linear_search(fault.partition.isolate, leader))) {
+    if (!KnowsLeader(scenario) && DependsOnLeader(fault)) {
       diagnostics->Error(path, "Wringer cannot tell which node is the leader",
                          "add leader_log = \"TEXT OF ITS LOG\" to [[guests]], "
                          "or name a node");

@@ -171,7 +171,7 @@ class Client final : public Store {
 class Collections : public testing::TestWithParam<std::string> {
  protected:
   // One power loss in the middle of the load. The server does not expect
-  // duplicate messages, so the swarm must not draw the network.
+  // duplicate messages, so no faults must be generated.
   static std::string FirstFailure(Bug bug, Slice more = "") {
     const std::string scenario = absl::StrCat(
         "run = { length = '2s', settle = '2s' }\n"
@@ -188,7 +188,7 @@ class Collections : public testing::TestWithParam<std::string> {
                       [](Node& node, const std::vector<NodeId>&) {
                         return std::make_unique<Client>(&node);
                       })
-        .FirstFailure(5, scenario);
+        .FirstFailureAsWritten(5, scenario);
   }
 
   static testing::AssertionResult FailsWith(Bug bug, Slice kind,
@@ -263,12 +263,13 @@ TEST(Log, EachConsumerOfTheLoadReadsToTheEnd) {
                                 return std::make_unique<Consumer>(
                                     &node, &clients.emplace_back());
                               })
-                .FirstFailure(1,
-                              "run = { length = '2s', settle = '2s' }\n"
-                              "network.latency = '100us'\n"
-                              "workload.mix = { get = 0, put = 0, log = 1 }\n"
-                              "faults.timeline = [{ at = '1s', do = 'crash', "
-                              "node = 'n1', for = '100ms' }]\n"),
+                .FirstFailureAsWritten(
+                    1,
+                    "run = { length = '2s', settle = '2s' }\n"
+                    "network.latency = '100us'\n"
+                    "workload.mix = { get = 0, put = 0, log = 1 }\n"
+                    "faults.timeline = [{ at = '1s', do = 'crash', "
+                    "node = 'n1', for = '100ms' }]\n"),
             "");
   std::erase_if(clients, [](const auto& calls) { return calls.size() < 30; });
   EXPECT_GE(clients.size(), 6u);

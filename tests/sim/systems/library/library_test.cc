@@ -169,11 +169,12 @@ TEST(Library, TransactionsGetTheIsolationChecker) {
       "run.length = '200ms'\nnetwork.latency = '100us..300us'\n"
       "faults.timeline = [{ id = 'p', at = '50ms', do = 'pause', node = 'n1', "
       "for = '10ms' }]\n";
-  EXPECT_EQ(Optimistic(true).FirstFailure(2, calm), "");
-  EXPECT_TRUE(Says(Optimistic(false).FirstFailure(2, calm), "safety/"));
-  EXPECT_EQ(
-      Optimistic(false).FirstFailure(2, calm + "expect.isolation = 'snapshot'"),
-      "");
+  EXPECT_EQ(Optimistic(true).FirstFailureAsWritten(2, calm), "");
+  EXPECT_TRUE(
+      Says(Optimistic(false).FirstFailureAsWritten(2, calm), "safety/"));
+  EXPECT_EQ(Optimistic(false).FirstFailureAsWritten(
+                2, calm + "expect.isolation = 'snapshot'"),
+            "");
 }
 
 TEST(Library, AWriteWithoutAnEarlierValueIsRefused) {

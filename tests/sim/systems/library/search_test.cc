@@ -220,12 +220,14 @@ class Client final : public Store {
   std::size_t errors_ = 0;
 };
 
+// No faults are added to written random ones, but the workload still varies.
 constexpr char kRestart[] =
-    "faults.timeline = [{ at = '1s', do = 'crash', node = 'n1', for = '1ms' "
-    "}]\n";
+    "faults.random = { crash = { weight = 1, for = '1ms' }, gap = '1s', "
+    "at_most.down = 1 }\n";
 constexpr char kHarmless[] =
-    "faults.timeline = [{ at = '1ms', do = 'pause', node = 'n1', for = '1ms' "
-    "}]\n";
+    "faults.random = { pause = { weight = 1, for = '1ms' }, gap = '1s', "
+    "at_most.down = 1 }\n"
+    "network.loss = '0%'\nnetwork.duplicate = '0%'\n";
 
 std::string FirstFailure(Bug bug, Slice workload, Slice faults,
                          std::uint64_t seeds = 6, std::uint32_t servers = 1) {

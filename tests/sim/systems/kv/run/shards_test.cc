@@ -137,6 +137,7 @@ TEST(Shards, OrdersAreCarriedOutOneAfterTheOther) {
   order("again", FaultKind::kMoveShard, "k12", 3);
   order("merge", FaultKind::kMergeShard, "k12");
   order("futile", FaultKind::kMergeShard, "k12");
+  scenario.faults.timeline.back().optional = true;  // so it is not retried
   const RunResult result = MustRun(scenario);
   ExpectHealthy(result);
   EXPECT_EQ(Places(result), 1u);
