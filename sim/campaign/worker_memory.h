@@ -2,7 +2,7 @@
 //
 // It works from outside, because a guest can allocate without any syscall that
 // the supervisor sees. Each node is a child of the worker, and its own file
-// systems have the source "wringer:NAME" (sim/linux/host/sandbox.cc).
+// systems have the source "wringer:NAME" (sim/linux/host/sandbox.h).
 #ifndef WR_SIM_CAMPAIGN_WORKER_MEMORY_H_
 #define WR_SIM_CAMPAIGN_WORKER_MEMORY_H_
 

@@ -47,6 +47,7 @@ wringer_library(
     host/sandbox.cc
     host/shared_page.cc
     host/spin_probe.cc
+    host/storage.cc
     host/tracee.cc
     host/unwinder.cc
   HEADERS host/descriptor.h host/node_files.h
@@ -59,6 +60,7 @@ wringer_library(
     audit.cc
     coverage.cc
     disk/data_folder.cc
+    disk/volumes.cc
     kernel/breakpoints.cc
     kernel/call_names.cc
     kernel/call_table.cc
@@ -107,6 +109,7 @@ wringer_library(
     calls/time_calls.cc
     calls/transfer_calls.cc
     calls/udp_socket.cc
+    supervisor/node_storage.cc
     supervisor/supervisor.cc
     ${python_client_source}
   HEADERS python_client.h

@@ -48,7 +48,8 @@ inline constexpr char kRecordFile[] = "/.wringer/exchange/sdk.jsonl";
 struct GuestNode {
   // The node's clock and CPU. Guests boots and fences it; nobody else may.
   NodeRuntime* runtime = nullptr;
-  // Null: kDataFolder is in memory, and empty at each start.
+  // Null: kDataFolder is in memory, and empty at each start. A container needs
+  // one. Several containers may have the same disk, and so share volumes.
   SimDisk* disk = nullptr;
   // All nodes can resolve this name; that of a container only while its
   // command runs. Empty: "n1", "c2" and so on.
@@ -156,7 +157,7 @@ struct SiteCall {
   NodeId node{};
   Nanos at = 0;  // World::now() is earlier while the node's CPU is busy
   Slice call{};  // "fdatasync"
-  // Relative to kDataFolder, which is "."; of a rename, the old path. Or
+  // Relative to the disk, which is "."; of a rename, the old path. Or
   // kSocketFile, or kOutputFile.
   std::string file{};
   bool truncates = false;    // an open with O_TRUNC
@@ -344,7 +345,7 @@ class Guests {
   virtual std::vector<OutputLine> EndRun() = 0;
   // The machine stops at once, and peers are not told. `crash` is called with
   // the node's disk, if it has one, and must call its PowerLoss, OsCrash or
-  // Wipe.
+  // Wipe. If nodes share the disk, it must do nothing for all but the last.
   virtual void PowerOff(NodeId node,
                         absl::FunctionRef<void(SimDisk&)> crash) = 0;
   CrashReport PowerLoss(NodeId node, const CrashOptions& options) {
@@ -352,6 +353,8 @@ class Guests {
     PowerOff(node, [&](SimDisk& disk) { report = disk.PowerLoss(options); });
     return report;
   }
+  // Discards what a container has written outside its volumes. REQUIRES: !Up.
+  virtual void ResetRoot(NodeId node) = 0;
   // Makes everything that the node's guests have written so far durable, as if
   // the node had been installed long ago. Takes no simulated time, and does
   // nothing if the node is down or has no disk.

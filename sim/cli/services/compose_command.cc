@@ -13,6 +13,7 @@
 #include "sim/cli/start/start_date.h"
 #include "sim/cli/terminal.h"
 #include "sim/scenario/file/read_file.h"
+#include "sim/scenario/file/scenario_file.h"
 #include "sim/systems/programs/compose/compose.h"
 
 namespace wringer::cli {
@@ -66,12 +67,41 @@ absl::StatusOr<ComposeFiles> ResolveComposeFile(const std::string& path) {
       "neither `docker compose` nor `docker-compose` is installed");
 }
 
+// What a run would reject, each with its remedy.
+std::vector<std::string> NeededEdits(const sim::ComposeScenario& scenario,
+                                     const std::string& output) {
+  std::vector<std::string> edits;
+  for (const auto& found :
+       sim::ParseScenario(scenario.toml, output).diagnostics) {
+    edits.push_back(absl::StrCat(found.message, ": ", found.help));
+  }
+  std::error_code error;
+  for (const std::string& path : scenario.mount_sources) {
+    if (std::filesystem::is_directory(path, error) ||
+        std::filesystem::is_regular_file(path, error))
+      continue;
+    edits.push_back(
+        path +
+        " is not a file or directory: create it, or remove it from `mounts`");
+  }
+  for (const std::string& path : scenario.volume_sources) {
+    if (!std::filesystem::is_other(path, error)) continue;
+    edits.push_back(path +
+                    " is not a file or directory: remove it from `volumes`");
+  }
+  return edits;
+}
+
 std::string NextSteps(const sim::ComposeScenario& scenario,
                       const std::string& output) {
   std::string text = absl::StrCat("Wrote ", output, ".\n");
   if (!scenario.unsupported.empty()) {
     absl::StrAppend(&text, "\nNot imported from the Compose file:\n  ",
                     absl::StrJoin(scenario.unsupported, "\n  "), "\n");
+  }
+  if (const auto edits = NeededEdits(scenario, output); !edits.empty()) {
+    absl::StrAppend(&text, "\nCorrect this before the first run:\n  ",
+                    absl::StrJoin(edits, "\n  "), "\n");
   }
   text += "\nBuild or pull the images, and save them:\n  mkdir -p images\n";
   for (const auto& [path, image] : scenario.images) {

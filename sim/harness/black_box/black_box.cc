@@ -76,7 +76,7 @@ absl::Status BlackBox::CreateMachines(std::uint32_t extra_clients) {
       .describe = [this](NodeId id) { return Up(id) ? "up" : "down"; },
       .disk =
           [this](NodeId id) {
-            return machines_.contains(id) ? &machine(id).disk() : nullptr;
+            return machines_.contains(id) ? &DiskOwner(id).disk() : nullptr;
           }};
   for (RunObserver* observer : testbed_.options.run_observers) {
     observer->Attach(&world(), access);
@@ -263,7 +263,7 @@ bool BlackBox::Paused(NodeId node) const {
 
 NodeDisk* BlackBox::Disk(NodeId node) {
   if (IsClient(node) || !machines_.contains(node)) return nullptr;
-  return &machine(node).node_disk();
+  return &DiskOwner(node).node_disk();
 }
 
 void BlackBox::SetPaused(Machine* host, bool paused) {
@@ -286,7 +286,7 @@ void BlackBox::KeepDisk(Machine* host) {
   if (testbed_.driver == nullptr || !testbed_.driver->started()) return;
   stop.node = host->id();
   stop.at = world().scenario_now();
-  stop.after = host->disk().VisibleImage();
+  stop.after = DiskOwner(host->id()).disk().VisibleImage();
   stop.max_tag = testbed_.result.history.call_count();
   testbed_.result.stored_values.NoteStop(std::move(stop));
 }
@@ -296,11 +296,11 @@ DeathReport BlackBox::Kill(NodeId node, Death death,
   Machine& victim = machine(node);
   const bool was_up = Up(node);
   // A file system that has become read-only must be mounted again.
-  if (death == Death::kProcess && victim.disk().read_only()) {
+  if (death == Death::kProcess && DiskOwner(node).disk().read_only()) {
     death = Death::kOsCrash;
   }
   const DeathReport report = StopServer(&victim, death, choice);
-  victim.node_disk().TellLosses();
+  DiskOwner(node).node_disk().TellLosses();
   if (death != Death::kWipe && !IsClient(node)) KeepDisk(&victim);
   for (RunObserver* run_observer : testbed_.options.run_observers) {
     run_observer->OnNodeStopped({.node = node,

@@ -97,6 +97,12 @@ class BlackBox : public Deployment, public FaultTarget {
   RunLoop& loop() const { return testbed_.loop; }
   const Scenario& scenario() const { return testbed_.scenario; }
   Machine& machine(NodeId node) const { return *machines_.at(node); }
+  // From now on, `node` uses the disk of `owner` in place of its own.
+  void ShareDisk(NodeId node, NodeId owner) { disk_owners_[node] = owner; }
+  Machine& DiskOwner(NodeId node) const {
+    const auto owner = disk_owners_.find(node);
+    return machine(owner == disk_owners_.end() ? node : owner->second);
+  }
 
  private:
   void Note(NodeId node, reports::NodeEventKind kind, Slice note = {});
@@ -108,6 +114,7 @@ class BlackBox : public Deployment, public FaultTarget {
   const std::vector<NodeId> none_;
   std::vector<NodeId> clients_;
   std::map<NodeId, std::unique_ptr<Machine>> machines_;
+  std::map<NodeId, NodeId> disk_owners_;
   std::map<NodeId, std::string> states_;
   DiskAtStop stopping_;  // what is known of the server that Kill stops
   NodeId leader_;

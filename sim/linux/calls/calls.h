@@ -98,9 +98,9 @@ Outcome DenyOtherIds(Thread& thread, Outcome outcome);
 bool IsMisalignedDirectIo(const OpenFile& file, const Transfer& transfer,
                           std::uint64_t position);
 
-// True if the file that the thread means by `path` is on a read-only mount, as
-// those of the host are. Linux lets programs use sockets and FIFOs there.
-bool IsOnReadOnlyMount(const Thread& thread, int folder,
+// True if the file that the thread means by `path` is on a mount of the host.
+// Linux lets programs use sockets and FIFOs there, although it is read-only.
+bool IsInHostDirectory(const Thread& thread, int folder,
                        const std::string& path);
 
 // True if the sockaddr at `address` names a Unix socket in a directory of the

@@ -22,15 +22,29 @@
 namespace wringer::sim::guest {
 namespace {
 
-// The path on the node's disk; nothing if `path` is not in the data directory.
+// The path on the node's disk; nothing if `path` is not in the data directory
+// or a volume.
 std::optional<std::string> PathOnDisk(const Thread& thread, Slice path) {
   const Container* const container = thread.kernel.sandbox().container();
-  const Slice disk =
-      container != nullptr ? Slice(container->volume) : kDataFolder;
-  if (!absl::ConsumePrefix(&path, disk)) return std::nullopt;
-  if (path.empty()) return "/";
-  if (path.front() != '/') return std::nullopt;
-  return std::string(path);
+  if (container == nullptr) {
+    if (!IsAtOrUnder(path, kDataFolder)) return std::nullopt;
+    path.remove_prefix(Slice(kDataFolder).size());
+    return path.empty() ? "/" : std::string(path);
+  }
+  std::size_t innermost = 0;
+  const auto covers = [&](const std::string& target) {
+    if (target.size() <= innermost || !IsAtOrUnder(path, target)) return false;
+    innermost = target.size();
+    return true;
+  };
+  for (const BindMount& mount : container->mounts) covers(mount.target);
+  for (const std::string& target : container->tmpfs) covers(target);
+  std::optional<std::string> found;
+  for (const Volume& volume : container->volumes) {
+    if (covers(volume.target))
+      found = absl::StrCat(volume.on_disk, path.substr(innermost));
+  }
+  return found == "" ? "/" : found;
 }
 
 bool SetsModificationTime(long number) {
@@ -100,7 +114,7 @@ Outcome OpenFifo(Thread& thread, std::size_t at, int flags) {
   Call& call = thread.call;
   const bool waits = (flags & (O_NONBLOCK | O_PATH)) == 0;
   if (call.items_done == 0) {
-    if (IsOnReadOnlyMount(thread, at == 1 ? thread.int_arg(0) : AT_FDCWD,
+    if (IsInHostDirectory(thread, at == 1 ? thread.int_arg(0) : AT_FDCWD,
                           thread.tracee.ReadPath(thread.arg(at)))) {
       return thread.Refuse("open of a FIFO on the host", EACCES);
     }
@@ -408,11 +422,14 @@ std::string GuestPath(const Thread& thread, int folder, std::uint64_t path) {
   return GuestPath(thread, folder, thread.tracee.ReadPath(path));
 }
 
-bool IsOnReadOnlyMount(const Thread& thread, int folder,
+bool IsInHostDirectory(const Thread& thread, int folder,
                        const std::string& path) {
   const Descriptor file(OpenAsThread(thread.tracee.id(), folder, path, true));
   struct statvfs mount;
-  return ::fstatvfs(file.get(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
+  struct stat status;
+  return ::fstat(file.get(), &status) == 0 &&
+         thread.kernel.sandbox().NumberOfDevice(status.st_dev) == 0 &&
+         ::fstatvfs(file.get(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
 }
 
 std::int64_t NotePathError(Thread& thread, const std::string& path,

@@ -165,7 +165,7 @@ bool NamesSocketOfHost(const Thread& thread, std::uint64_t address) {
   const std::string path =
       thread.tracee.ReadPath(address + offsetof(sockaddr_un, sun_path));
   if (path.empty()) return false;  // abstract names belong to the node
-  return IsOnReadOnlyMount(thread, AT_FDCWD, path);
+  return IsInHostDirectory(thread, AT_FDCWD, path);
 }
 
 void AddSocketCalls(CallTable* table) {

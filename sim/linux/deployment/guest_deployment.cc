@@ -146,27 +146,69 @@ void GuestDeployment::ForgetProcess(NodeId node) {
   debugger_->DiscardDump(node);
 }
 
+std::vector<NodeId> GuestDeployment::DiskPeers(NodeId node) const {
+  std::vector<NodeId> peers;
+  for (const NodeId other : Replicas()) {
+    if (other != node && &DiskOwner(other) == &DiskOwner(node))
+      peers.push_back(other);
+  }
+  return peers;
+}
+
+// The disk itself stays as it is.
+void GuestDeployment::StopDiskPeers(NodeId node, Death death) {
+  stops_peers_ = true;
+  for (const NodeId peer : DiskPeers(node)) {
+    if (!Up(peer) && death == Death::kProcess) continue;
+    if (Up(peer)) stopped_peers_.insert(peer);
+    Kill(peer, death, {});
+  }
+  stops_peers_ = false;
+}
+
 void GuestDeployment::StartServer(Machine* host) {
-  ForgetProcess(host->id());
-  Abort(guests_->Start(host->id()));
+  const NodeId node = host->id();
+  const SimDisk& disk = DiskOwner(node).disk();
+  // A fault may have replaced the contents of the disk under the others.
+  const auto is_stale = [&](NodeId peer) {
+    return Up(peer) && mounts_[peer] != disk.mount();
+  };
+  if (absl::c_any_of(DiskPeers(node), is_stale))
+    StopDiskPeers(node, Death::kProcess);
+  ForgetProcess(node);
+  stopped_peers_.erase(node);
+  Abort(HasFinished(node) ? guests_->StartIdle(node) : guests_->Start(node));
+  mounts_[node] = disk.mount();
+  for (const NodeId peer : DiskPeers(node)) {
+    if (stopped_peers_.contains(peer)) Restart(peer);
+  }
 }
 
 DeathReport GuestDeployment::StopServer(Machine* host, Death death,
                                         const PowerLossChoice& choice) {
-  terminated_.erase(host->id());
+  const NodeId node = host->id();
+  Machine& owner = DiskOwner(node);
+  const bool hits_disk = !stops_peers_;
+  terminated_.erase(node);
+  // A fault of its own now decides when the node returns.
+  if (hits_disk) stopped_peers_.erase(node);
   DeathReport report;
   if (death != Death::kProcess) {
-    guests_->PowerOff(host->id(),
-                      [&](SimDisk&) { host->HitDisk(death, choice, &report); });
-  } else if (Up(host->id())) {
-    guests_->Kill(host->id());
-    host->node_disk().NoteKill();
+    if (hits_disk) StopDiskPeers(node, death);
+    guests_->PowerOff(node, [&](SimDisk&) {
+      if (hits_disk) owner.HitDisk(death, choice, &report);
+    });
+    if (death == Death::kWipe) guests_->ResetRoot(node);
+  } else if (Up(node)) {
+    guests_->Kill(node);
+    owner.node_disk().NoteKill();
   }
   return report;
 }
 
 void GuestDeployment::SetPaused(Machine* host, bool paused) {
   if (IsClient(host->id())) return BlackBox::SetPaused(host, paused);
+  if (!Up(host->id())) return;  // it has lost power with another node
   paused ? guests_->Pause(host->id()) : guests_->Resume(host->id());
 }
 
@@ -309,7 +351,8 @@ void GuestDeployment::KeepNodes() {
   const std::string& directory = run_options_.keep_in;
   for (const NodeId node : Replicas()) {
     const DurableImage disk = machine(node).disk().VisibleImage();
-    Abort(KeepNode(directory, node, output_[node].Text(zero), &disk));
+    Abort(KeepNode(directory, node, output_[node].Text(zero),
+                   DiskOwner(node).id() == node ? &disk : nullptr));
     if (!Up(node) || !MayHang(testbed().result.liveness)) continue;
     Abort(WriteText(absl::StrCat(directory, "/", NodeName(node), ".stacks"),
                     guests_->Stacks(node)));

@@ -72,6 +72,12 @@ class GuestDeployment : public BlackBox {
   // Call it when a node's program starts again without a restart of the node.
   void ForgetProcess(NodeId node);
 
+  // True if the node's program has done its work, and must not run again after
+  // a power loss.
+  virtual bool HasFinished(NodeId) const { return false; }
+  // The other servers that use the disk of `node`.
+  std::vector<NodeId> DiskPeers(NodeId node) const;
+
   void StartServer(Machine* host) override;
   DeathReport StopServer(Machine* host, Death death,
                          const PowerLossChoice& choice) override;
@@ -102,6 +108,7 @@ class GuestDeployment : public BlackBox {
   void AddRemarks();
   void AddHalt(Halt halt);
   void KeepNodes();
+  void StopDiskPeers(NodeId node, Death death);
 
   const GuestRunOptions& run_options_;
   std::map<NodeId, NodeOutput> output_;
@@ -113,6 +120,10 @@ class GuestDeployment : public BlackBox {
   std::set<NodeId> terminated_;      // their programs may exit
   std::set<NodeId> got_disk_error_;  // since their programs started
   std::set<std::tuple<std::string, bool, bool>> known_halts_;  // see AddHalt
+  // Nodes that are down only because another one on their disk is.
+  std::set<NodeId> stopped_peers_;
+  bool stops_peers_ = false;
+  std::map<NodeId, std::uint64_t> mounts_;  // SimDisk::mount at each start
   std::optional<Halt> last_exit_;
   bool has_crashed_ = false;  // and the scenario does not allow it
   absl::Status status_;

@@ -30,39 +30,54 @@ std::string WithOrigin(Slice packed, const FileOrigin& origin) {
 // only notes until when the guest's thread must wait afterwards.
 class DataFolder::Caller final : public DiskCaller {
  public:
-  explicit Caller(NodeRuntime* runtime) : runtime_(runtime) {}
+  void UseFrom(NodeRuntime* runtime) {
+    latest_ = runtime;
+    if (std::ranges::count(users_, runtime) == 0) users_.push_back(runtime);
+  }
 
   void WaitUntil(Nanos at, std::uint64_t op) override {
-    if (runtime_->self() == env::FiberId{}) {
+    NodeRuntime& runtime = Running();
+    if (runtime.self() == env::FiberId{}) {
       owed_until_ = std::max(owed_until_, at);
     } else {
-      runtime_->BlockUntil(at, EventKind::kDisk, op);
+      runtime.BlockUntil(at, EventKind::kDisk, op);
     }
   }
   void WaitForDeath() override {
-    while (runtime_->alive()) runtime_->Park();
+    for (NodeRuntime& runtime = Running(); runtime.alive();) runtime.Park();
   }
-  void Charge(Nanos cpu) override { runtime_->Charge(cpu); }
-  bool Live() const override { return runtime_->alive(); }
+  void Charge(Nanos cpu) override { Running().Charge(cpu); }
+  bool Live() const override { return Running().alive(); }
   // A request that begins after its process was killed is no defect.
   void RecordDefect(Slice) override {}
 
   Nanos TakeOwedWait() { return std::exchange(owed_until_, 0); }
 
  private:
-  NodeRuntime* const runtime_;
+  // A request goes on while other nodes use the disk.
+  NodeRuntime& Running() const {
+    for (NodeRuntime* user : users_) {
+      if (user->self() != env::FiberId{}) return *user;
+    }
+    return *latest_;
+  }
+
+  std::vector<NodeRuntime*> users_;
+  NodeRuntime* latest_ = nullptr;
   Nanos owed_until_ = 0;
 };
 
 DataFolder::DataFolder(const std::string& folder, SimDisk* disk,
                        NodeRuntime* runtime, FileTimes* times)
     : disk_(disk),
+      mount_(disk->mount()),
       runtime_(runtime),
       times_(*times),
       mirror_(folder, &recording_),
       reader_(&mirror_, /*acks=*/"", /*printed=*/nullptr) {
-  auto caller = std::make_unique<Caller>(runtime);
+  auto caller = std::make_unique<Caller>();
   caller_ = caller.get();
+  caller_->UseFrom(runtime);
   files_ = std::make_shared<SimFileSystem>(disk, std::move(caller));
 }
 
@@ -83,6 +98,16 @@ DataFolder::~DataFolder() {
   for (const auto& [number, known] : known_) {
     times_[FolderMirror::PathOf(mirror_.file(number))] = known.modified;
   }
+}
+
+void DataFolder::UseFrom(NodeRuntime* runtime) {
+  runtime_ = runtime;
+  caller_->UseFrom(runtime);
+}
+
+void DataFolder::Rescan() {
+  mirror_.Rescan();
+  ApplyRecorded();
 }
 
 // The disk already has what the mirror has recorded so far.
@@ -199,7 +224,8 @@ std::shared_ptr<DiskRequest> DataFolder::End(const TracedCall& call,
   reader_.End(call, result, /*alone=*/true);
   const std::optional<FileOperation> notable = ApplyRecorded();
   const Nanos until = caller_->TakeOwedWait();
-  if (notable && on_sync_or_rename_) on_sync_or_rename_(*notable);
+  if (notable && on_sync_or_rename_)
+    on_sync_or_rename_(runtime_->id(), *notable);
   if (notable && notable->is_sync()) {
     return Submit([sync = SyncOf(*notable)](DiskRequest&) { return sync(); });
   }

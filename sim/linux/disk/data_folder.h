@@ -52,6 +52,14 @@ class DataFolder {
       FileTimes* times);
   ~DataFolder();
 
+  // Several nodes may use one disk. The following calls are those of this node,
+  // and take its time. It must outlive this object.
+  void UseFrom(NodeRuntime* runtime);
+  // Gives the disk the names that were added without a call of a guest.
+  void Rescan();
+  // True after a crash of the disk, or after its contents were replaced.
+  bool stale() const { return disk_->mount() != mount_; }
+
   // Returns null if the file is not in the directory.
   const MirrorFile* Find(const struct stat& file) const {
     return mirror_.Find(KeyOf(file));
@@ -60,7 +68,6 @@ class DataFolder {
   // On the node's wall clock.
   Nanos ModifiedAt(const MirrorFile& file) const;
   void SetModified(const MirrorFile& file, Nanos at);
-  bool empty() const { return mirror_.file(1).entries.empty(); }
   std::uint64_t TotalBytes() const { return disk_->options().capacity_bytes; }
   std::uint64_t FreeBytes() const { return files_->FreeBytes(); }
 
@@ -84,7 +91,7 @@ class DataFolder {
   std::shared_ptr<DiskRequest> End(const TracedCall& call, std::int64_t result);
 
   // `told` gets each sync before the disk does, and each rename afterwards.
-  void OnSyncOrRename(std::function<void(const FileOperation&)> told) {
+  void OnSyncOrRename(std::function<void(NodeId, const FileOperation&)> told) {
     on_sync_or_rename_ = std::move(told);
   }
   void NoteProcessExit();
@@ -123,7 +130,8 @@ class DataFolder {
       std::function<absl::Status(DiskRequest&)> work);
 
   SimDisk* const disk_;
-  NodeRuntime* const runtime_;
+  const std::uint64_t mount_;
+  NodeRuntime* runtime_;
   FileTimes& times_;
   Caller* caller_ = nullptr;  // belongs to files_
   std::shared_ptr<SimFileSystem> files_;
@@ -134,7 +142,7 @@ class DataFolder {
   std::map<FileNumber, FileOrigin> removed_;  // they may still be open
   FileNumber last_inode_ = 1;
   std::string problem_;
-  std::function<void(const FileOperation&)> on_sync_or_rename_;
+  std::function<void(NodeId, const FileOperation&)> on_sync_or_rename_;
 };
 
 }  // namespace wringer::sim::guest

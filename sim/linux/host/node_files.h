@@ -67,15 +67,28 @@ struct BindMount {
   bool operator==(const BindMount&) const = default;
 };
 
-// A node whose root is an unpacked image. Its writes outside the volume go to
-// memory. The paths in the image have no symbolic links.
+// A directory or file of the node's disk in a container.
+struct Volume {
+  std::string target{};
+  std::string on_disk{};  // "/NAME"; empty if it is the whole disk
+  // The real path of its first contents. Empty or missing: an empty directory.
+  std::string source{};
+  std::string host_path{};  // the guest path of `source`, if that is the host's
+  bool read_only = false;
+  bool operator==(const Volume&) const = default;
+};
+
+// A node whose root is an unpacked image. Its writes outside the volumes go to
+// a layer in memory, which survives restarts. The paths in the image have no
+// symbolic links, and no two mounts have the same target.
 struct Container {
-  std::string root{};    // a real path; its files must belong to this user
-  std::string volume{};  // where the node's disk is mounted
+  std::string root{};  // a real path; its files must belong to this user
+  std::vector<Volume> volumes{};
   std::string working_directory = "/";
   std::uint32_t user = 0;
   std::uint32_t group = 0;
   std::vector<BindMount> mounts{};
+  std::vector<std::string> tmpfs{};  // directories that are empty at each start
   bool operator==(const Container&) const = default;
 };
 

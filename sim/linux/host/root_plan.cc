@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstring>
 #include <filesystem>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -21,7 +22,6 @@ namespace wringer::sim::guest {
 namespace {
 
 constexpr char kHostRoot[] = "/.host";
-constexpr unsigned kCloneTree = 1;  // OPEN_TREE_CLONE
 
 class RootPlanner {
  public:
@@ -44,6 +44,14 @@ class RootPlanner {
     Add(Kind::kFolder, path);
     steps_.push_back({kind, path, std::move(from)});
     folders_.clear();  // the mount may hide some
+  }
+  void Attach(int mount, const std::string& path, bool read_only) {
+    struct stat status{};
+    ::fstat(mount, &status);
+    Add(S_ISDIR(status.st_mode) ? Kind::kFolder : Kind::kMountPoint, path);
+    steps_.push_back(
+        {read_only ? Kind::kAttachReadOnly : Kind::kAttach, path, "", mount});
+    folders_.clear();
   }
   // Shows a directory or file of the host, if it exists.
   void Show(const std::string& source, const std::string& path) {
@@ -93,6 +101,25 @@ void PlanProc(RootPlanner* plan) {
   for (const std::string name : {"/self", "/thread-self", "/1"}) {
     plan->Add(Kind::kLink, "/proc" + name, kRealProcFolder + name);
   }
+}
+
+// In the order of their paths, so that one can be inside another.
+void PlanMounts(const Container& container, const std::vector<int>& volumes,
+                RootPlanner* plan) {
+  StringMap<std::function<void()>> mounts;
+  for (const BindMount& one : container.mounts)
+    mounts[one.target] = [=] { plan->Show(one.source, one.target); };
+  for (const std::string& path : container.tmpfs)
+    mounts[path] = [=] {
+      plan->Mount(RootStep::Kind::kTmpfs, path, "size=4g");
+    };
+  for (std::size_t i = 0; i < volumes.size(); ++i) {
+    mounts[container.volumes[i].target] = [&, i] {
+      plan->Attach(volumes[i], container.volumes[i].target,
+                   container.volumes[i].read_only);
+    };
+  }
+  for (const auto& [path, add] : mounts) add();
 }
 
 // Shows each entry of the host's /etc that `files` does not replace.
@@ -258,13 +285,15 @@ std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_folders,
   return plan.Take();
 }
 
-std::vector<RootStep> PlanContainerRoot(const Container& container,
+std::vector<RootStep> PlanContainerRoot(const Container& container, int layer,
+                                        const std::vector<int>& volumes,
                                         const StringMap<std::string>& files,
                                         const HostView& view) {
   using Kind = RootStep::Kind;
   RootPlanner plan(view);
   plan.Add(Kind::kEnterEmptyRoot, kHostRoot);
-  for (const char* path : {"/upper", "/work", "/merged"}) {
+  plan.Attach(layer, "/layer", /*read_only=*/false);
+  for (const char* path : {"/layer/upper", "/layer/work", "/merged"}) {
     plan.Add(Kind::kFolder, path);
   }
   std::error_code error;  // the mount reports it
@@ -273,10 +302,9 @@ std::vector<RootStep> PlanContainerRoot(const Container& container,
       kHostRoot + std::filesystem::canonical(container.root, error).string());
   // Without xino, inode numbers change when the kernel evicts its caches.
   plan.Add(Kind::kEnterImage, "/",
-           "lowerdir=/lower,upperdir=/upper,workdir=/work,userxattr,xino=on");
-  for (const BindMount& mount : container.mounts)
-    plan.Show(mount.source, mount.target);
-  plan.Mount(Kind::kTmpfs, container.volume, "mode=700,size=16g");
+           "lowerdir=/lower,upperdir=/layer/upper,workdir=/layer/work,"
+           "userxattr,xino=on");
+  PlanMounts(container, volumes, &plan);
   // In a sticky directory, the kernel would refuse `> /dev/null`.
   plan.Mount(Kind::kTmpfs, "/dev", "mode=755");
   // /run and /tmp stay, because images prepare directories there.
@@ -318,12 +346,18 @@ bool CarryOut(const RootStep& step, const char* label) {
     case RootStep::Kind::kProcfs:
       return ::mount(label, path, "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
                      "subset=pid") == 0;
+    case RootStep::Kind::kAttachReadOnly:
+      return MakeReadOnly(step.mount, "", AT_EMPTY_PATH) &&
+             AttachMount(step.mount, path);
+    case RootStep::Kind::kAttach:
+      return AttachMount(step.mount, path);
     case RootStep::Kind::kEnterImage:
       return EnterImage(from, label);
     case RootStep::Kind::kReplacement:
       ::unlink(path);
       return CreateWith(path, step.from);
     case RootStep::Kind::kProgram:
+      ::unlink(path);
       return CreateWith(path, step.from, 0755);
     case RootStep::Kind::kMountPoint:
       return CreateWith(path, "") || errno == EEXIST;

@@ -24,6 +24,7 @@ inline constexpr int kGuestUser = 1000;
 // shell.
 inline constexpr char kInitProgram[] = "/.wringer/init";
 inline constexpr std::uint64_t kGuestMemoryBytes = std::uint64_t{4} << 30;
+inline constexpr unsigned kCloneTree = 1;  // OPEN_TREE_CLONE
 
 struct RootStep {
   enum class Kind : std::uint8_t {
@@ -34,16 +35,19 @@ struct RootStep {
     kTmpfs,  // with the options `from`
     kBind,   // `from`, read-only
     kProcfs,
-    kEnterImage,   // an overlay with the options `from` becomes the root
-    kReplacement,  // like kFile, but `path` may exist
-    kProgram,      // like kFile, but executable
-    kMountPoint,   // an empty file, unless `path` exists
-    kLeaveHost,    // like kSeal, but our root stays writable
+    kAttach,          // `mount`
+    kAttachReadOnly,  // likewise
+    kEnterImage,      // an overlay with the options `from` becomes the root
+    kReplacement,     // like kFile, but `path` may exist
+    kProgram,         // like kReplacement, but executable
+    kMountPoint,      // an empty file, unless `path` exists
+    kLeaveHost,       // like kSeal, but our root stays writable
     kSeal,  // unmounts the host's root at `path`, and makes ours read-only
   };
   Kind kind = Kind::kFolder;
   std::string path{};
   std::string from{};
+  int mount = -1;  // a descriptor from Storage::Mount
 };
 
 // The directories of the host that guests see: the system's, and
@@ -58,8 +62,10 @@ std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_folders,
                                const std::string& data_folder,
                                const HostView& view = {});
 // The same with an image. Of `files`, it leaves out those in /etc that describe
-// users or libraries, because the image has its own.
-std::vector<RootStep> PlanContainerRoot(const Container& container,
+// users or libraries, because the image has its own. `layer` is a mount for the
+// changes to the image, and `volumes` has one for each of the container's.
+std::vector<RootStep> PlanContainerRoot(const Container& container, int layer,
+                                        const std::vector<int>& volumes,
                                         const StringMap<std::string>& files,
                                         const HostView& view);
 

@@ -46,8 +46,9 @@ constexpr char kOverlayRemedy[] =
     "Images need the overlay file system (`modprobe overlay`), and a cache on "
     "a local disk (WRINGER_CACHE)";
 constexpr char kContainerRemedy[] =
-    "Check `volume`, `mounts` and `workdir`: each must be a directory in the "
-    "image or not exist there, and cannot be created inside a mount";
+    "Check `volumes`, `mounts` and `workdir`: each must have the same type in "
+    "the image or not exist there, and cannot be created inside a read-only "
+    "mount";
 constexpr char kKernelRemedy[] =
     "Guests need Linux 5.12 or later, with seccomp";
 
@@ -178,8 +179,7 @@ absl::StatusOr<Tracee> ForkInit(const SandboxPlan& plan) {
   const Descriptor other_end(ends[1]);
   constexpr long kFlags = CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS |
                           CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC | SIGCHLD;
-  // A sweep finds the memory of each node by this (campaign/worker_memory.h).
-  const std::string label = "wringer:" + plan.host_name;
+  const std::string label = MountLabel(plan.host_name);
   const pid_t id = pid_t(::syscall(SYS_clone, kFlags, 0, 0, 0, 0));
   if (id < 0) return StartError("create namespaces", errno, kNamespaceRemedy);
   if (id == 0) {
@@ -262,7 +262,7 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Start(
   WR_ASSIGN_OR_RETURN(const Tracee init, ForkInit(plan));
   std::unique_ptr<Sandbox> sandbox(new Sandbox(init));
   sandbox->container_ = plan.container;
-  sandbox->started_ = started;
+  sandbox->started_ = plan.root_created.value_or(started);
   WR_RETURN_IF_ERROR(sandbox->SetUp(plan));
   return sandbox;
 }
@@ -311,6 +311,11 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
     devices_.push_back(folder->st_dev);
   }
   procfs_ = devices_.back();
+  for (const RootStep& step : plan.root) {
+    struct stat status;
+    if (step.mount >= 0 && ::fstat(step.mount, &status) == 0)
+      devices_.push_back(status.st_dev);
+  }
   // The inode numbers of an overlay are the host's.
   if (plan.container) devices_.front() = ~dev_t{0};
   return absl::OkStatus();

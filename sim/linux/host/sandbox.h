@@ -33,7 +33,15 @@ struct SandboxPlan {
   std::vector<sock_filter> filter{};  // it must trap execve
   int last_pid = 1;  // the first command gets the process id after this one
   std::optional<Container> container{};  // if `root` is planned for one
+  // If its root was used before: Sandbox::root_created of that time.
+  std::optional<timespec> root_created{};
 };
+
+// The source of a node's mounts. A sweep finds the memory of each node by it
+// (campaign/worker_memory.h).
+inline std::string MountLabel(const std::string& host_name) {
+  return "wringer:" + host_name;
+}
 
 // A copy of descriptor `number` of the process `pidfd`; invalid if there is no
 // such descriptor.
@@ -111,7 +119,9 @@ class Sandbox {
   // Call it before a file of the image may change. An unprivileged overlay
   // keeps the inode number of a changed file only while the kernel caches it.
   void Pin(const std::string& path);
-  // True if a real time is not before the start of this sandbox.
+  // The real time of the first start with this root.
+  timespec root_created() const { return started_; }
+  // True if a real time is not before that.
   bool IsSinceStart(const timespec& time) const;
 
  private:

@@ -4,7 +4,7 @@ namespace wringer::sim::guest {
 
 Kernel::Kernel(RunState* run, NetworkStack* network, StartLog* log,
                std::unique_ptr<Sandbox> sandbox,
-               std::unique_ptr<DataFolder> data, std::uint64_t key)
+               std::shared_ptr<DataFolder> data, std::uint64_t key)
     : run_(*run),
       network_(*network),
       log_(*log),
@@ -13,14 +13,31 @@ Kernel::Kernel(RunState* run, NetworkStack* network, StartLog* log,
       clock_(network->runtime(), &sandbox_->page()),
       started_at_(network->runtime()->Wall()),
       order_(key, Purpose("guest.order")),
-      entropy_(key, Purpose("guest.entropy")) {}
+      entropy_(key, Purpose("guest.entropy")) {
+  run_.kernels.push_back(this);
+}
 
 Kernel::~Kernel() {
   stopping_ = true;
+  const std::vector<Kernel*> peers = DiskPeers();
+  std::erase(run_.kernels, this);
   data_.reset();
   while (!processes_.empty()) Signal(*processes_.back(), SIGKILL);
   files_.RemoveClosed();
   runtime()->world()->Cancel(turn_);
+  for (Kernel* peer : peers) {
+    peer->WakeOwn(Change::kUnlock);
+    peer->ScheduleTurn();
+  }
+}
+
+std::vector<Kernel*> Kernel::DiskPeers() const {
+  std::vector<Kernel*> peers;
+  if (data_.use_count() < 2) return peers;
+  for (Kernel* other : run_.kernels) {
+    if (other != this && other->data_ == data_) peers.push_back(other);
+  }
+  return peers;
 }
 
 std::string Kernel::RandomBytes(std::size_t n) {

@@ -30,6 +30,7 @@
 
 namespace wringer::sim::guest {
 
+class Kernel;
 class SpinWatch;  // host/spin_probe.h
 
 // What the kernels of all nodes share.
@@ -61,6 +62,7 @@ struct RunState {
   std::function<bool()> out_of_time;
   std::function<void()> on_out_of_time;
 
+  std::vector<Kernel*> kernels;  // in the order of their creation
   SymbolCache symbols;
   std::set<std::pair<NodeId, std::string>> dumped;  // programs that crashed
   std::optional<BusySampler> sampler;  // once the run is out of time
@@ -76,10 +78,10 @@ struct AssignedTimes {
 
 class Kernel {
  public:
-  // `data` may be null. `key` seeds all random choices. `run`, `network` and
-  // `log` must outlive the kernel.
+  // `data` may be null, or also belong to other kernels. `key` seeds all random
+  // choices. `run`, `network` and `log` must outlive the kernel.
   Kernel(RunState* run, NetworkStack* network, StartLog* log,
-         std::unique_ptr<Sandbox> sandbox, std::unique_ptr<DataFolder> data,
+         std::unique_ptr<Sandbox> sandbox, std::shared_ptr<DataFolder> data,
          std::uint64_t key);
   // Kills all processes, and closes their sockets.
   ~Kernel();
@@ -107,7 +109,11 @@ class Kernel {
   NetworkStack& network() const { return network_; }
   StartLog& log() const { return log_; }
   Sandbox& sandbox() const { return *sandbox_; }
-  DataFolder* data() const { return data_.get(); }
+  // Its next calls count as this node's.
+  DataFolder* data() const {
+    if (data_ != nullptr) data_->UseFrom(runtime());
+    return data_.get();
+  }
   GuestClock& clocks() { return clock_; }
   VirtualFiles& files() { return files_; }
   Nanos started_at() const { return started_at_; }  // on the wall clock
@@ -162,6 +168,10 @@ class Kernel {
   const CallTable& calls() const {
     return sandbox_->container() != nullptr ? run_.container_calls : run_.calls;
   }
+  // The others that use the same disk. Their guests may wait for a lock, a FIFO
+  // or a Unix socket of ours.
+  std::vector<Kernel*> DiskPeers() const;
+  void WakeOwn(Change change);
   void TakeTurn();
   void Settle();
   void NoteIoSignals();
@@ -194,7 +204,7 @@ class Kernel {
   NetworkStack& network_;
   StartLog& log_;
   const std::unique_ptr<Sandbox> sandbox_;
-  std::unique_ptr<DataFolder> data_;
+  std::shared_ptr<DataFolder> data_;
   GuestClock clock_;
   const Nanos started_at_;
   RandomStream order_;

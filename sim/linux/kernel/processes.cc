@@ -138,7 +138,7 @@ void Kernel::ReapProcess(Process& process) {
 }
 
 void Kernel::TellOfEnd(Process& process) {
-  if (data_ != nullptr) data_->NoteProcessExit();
+  if (data_ != nullptr) data()->NoteProcessExit();
   files_.RemoveClosed();
   if (process.vfork_parent != nullptr) Wake(*process.vfork_parent);
   if (process.parent != nullptr) NoteSignal(*process.parent);

@@ -60,6 +60,12 @@ void Kernel::Wake(Thread& thread) {
 }
 
 void Kernel::WakeAll(Change change) {
+  WakeOwn(change);
+  if (change != Change::kUnlock) return;
+  for (Kernel* peer : DiskPeers()) peer->WakeOwn(change);
+}
+
+void Kernel::WakeOwn(Change change) {
   for (const auto& process : processes_) {
     for (const auto& thread : process->threads) {
       if (thread->call.awaits == change) Wake(*thread);
@@ -120,6 +126,7 @@ void Kernel::TakeTurn() {
     runnable_.erase(chosen);
     RunThread(thread);
     Settle();
+    for (Kernel* peer : DiskPeers()) peer->ScheduleTurn();
   }
   ended_threads_.clear();
   ended_processes_.clear();

@@ -17,6 +17,7 @@
 #include "sim/linux/calls/calls.h"
 #include "sim/linux/calls/proc_files.h"
 #include "sim/linux/guests.h"
+#include "sim/linux/supervisor/node_storage.h"
 #include "sim/linux/tracer/host_io.h"
 
 namespace wringer::sim::guest {
@@ -139,7 +140,8 @@ struct Machine {
   std::uint64_t starts = 0;
   int last_pid = 1;  // process ids keep counting until the power is lost
   CommandId main_command{};
-  FileTimes file_times{};
+  std::shared_ptr<DiskUsers> disk{};  // null if it has none
+  RootLayer root{};                   // of a container
 };
 
 HostRecord RecordOf(const Machine& machine) {
@@ -168,6 +170,10 @@ class Supervisor final : public Guests {
   void Kill(NodeId node) override;
   std::vector<OutputLine> EndRun() override;
   void PowerOff(NodeId node, absl::FunctionRef<void(SimDisk&)> crash) override;
+  void ResetRoot(NodeId node) override {
+    WR_CHECK(!Up(node));
+    Of(node).root = {};
+  }
   void SyncDisk(NodeId node) override;
   void Pause(NodeId node) override { KernelOf(node).set_paused(true); }
   void Resume(NodeId node) override { KernelOf(node).set_paused(false); }
@@ -262,7 +268,14 @@ class Supervisor final : public Guests {
   }
   Kernel& KernelOf(NodeId node) const;
   // REQUIRES: the machine has power.
-  SandboxPlan PlanSandbox(const Machine& machine) const;
+  SandboxPlan PlanSandbox(const Machine& machine, int layer = -1,
+                          const std::vector<int>& volumes = {}) const;
+  // Both also mount the node's disk, if it has one, and set `data`.
+  absl::StatusOr<std::unique_ptr<Sandbox>> StartOnHostFiles(
+      Machine& machine, std::shared_ptr<DataFolder>* data);
+  absl::StatusOr<std::unique_ptr<Sandbox>> StartContainer(
+      Machine& machine, std::shared_ptr<DataFolder>* data);
+  void AddDisk(Machine& machine);
   std::string HostsFile(const Machine& reader) const;
   std::vector<HostRecord> DnsRecords() const;
   CommandId NewCommand() { return CommandId(++commands_); }
@@ -304,6 +317,9 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
     if (node.container) {
       for (const BindMount& mount : node.container->mounts)
         use.shown.insert(mount.source);
+      for (const Volume& volume : node.container->volumes) {
+        if (!volume.host_path.empty()) use.shown.insert(volume.host_path);
+      }
       if (container_filter_.empty()) {
         run_.container_calls = MakeContainerCallTable();
         container_filter_ = run_.container_calls.MakeFilter(options_.audit);
@@ -317,13 +333,25 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
       use.looked_up.insert(std::begin(kSystemDirectories),
                            std::end(kSystemDirectories));
     }
-    machines_.emplace(id, Machine{std::move(node)});
+    AddDisk(machines_.emplace(id, Machine{std::move(node)}).first->second);
   }
   run_.calls = MakeCallTable();
   run_.audited = options_.audit;
   run_.compute_limit = options_.compute_limit;
   ConnectCallbacks();
   filter_ = run_.calls.MakeFilter(options_.audit);
+}
+
+void Supervisor::AddDisk(Machine& machine) {
+  WR_CHECK(machine.node.disk != nullptr || !machine.node.container);
+  if (machine.node.disk == nullptr) return;
+  for (const auto& [id, other] : machines_) {
+    if (&other == &machine || other.node.disk != machine.node.disk) continue;
+    WR_CHECK(other.node.container && machine.node.container);
+    machine.disk = other.disk;
+  }
+  if (machine.disk == nullptr) machine.disk = std::make_shared<DiskUsers>();
+  machine.disk->Add(&machine.node);
 }
 
 void Supervisor::ConnectCallbacks() {
@@ -369,7 +397,7 @@ void Supervisor::ConnectCallbacks() {
 Supervisor::~Supervisor() {
   run_.on_line = [](const OutputLine&) {};
   for (const auto& [id, machine] : machines_) {
-    PowerOff(id, [](SimDisk& disk) { disk.ProcessKill(); });
+    PowerOff(id, [](SimDisk&) {});
   }
   for (const auto& [number, notice] : notices_) world_->Cancel(notice.event);
 }
@@ -408,7 +436,8 @@ std::vector<HostRecord> Supervisor::DnsRecords() const {
   return hosts;
 }
 
-SandboxPlan Supervisor::PlanSandbox(const Machine& machine) const {
+SandboxPlan Supervisor::PlanSandbox(const Machine& machine, int layer,
+                                    const std::vector<int>& volumes) const {
   const NodeRuntime& runtime = *machine.node.runtime;
   const auto key = [&](std::uint64_t boot) {
     return RandomKey(world_->seed(), Purpose("guest.identity"),
@@ -426,10 +455,12 @@ SandboxPlan Supervisor::PlanSandbox(const Machine& machine) const {
   if (const std::optional<Container>& container = machine.node.container) {
     return {.host_name = machine.node.host_name,
             .working_folder = container->working_directory,
-            .root = PlanContainerRoot(*container, files, options_.view),
+            .root = PlanContainerRoot(*container, layer, volumes, files,
+                                      options_.view),
             .filter = container_filter_,
             .last_pid = machine.last_pid,
-            .container = container};
+            .container = container,
+            .root_created = machine.root.created};
   }
   return {.host_name = machine.node.host_name,
           .working_folder = kDataFolder,
@@ -437,6 +468,37 @@ SandboxPlan Supervisor::PlanSandbox(const Machine& machine) const {
                            options_.view),
           .filter = filter_,
           .last_pid = machine.last_pid};
+}
+
+absl::StatusOr<std::unique_ptr<Sandbox>> Supervisor::StartOnHostFiles(
+    Machine& machine, std::shared_ptr<DataFolder>* data) {
+  WR_ASSIGN_OR_RETURN(std::unique_ptr<Sandbox> sandbox,
+                      Sandbox::Start(PlanSandbox(machine)));
+  if (machine.disk == nullptr) {
+    machine.node.is_set_up = false;
+  } else {
+    WR_ASSIGN_OR_RETURN(*data, machine.disk->MountIn(*sandbox, machine.node));
+  }
+  return sandbox;
+}
+
+absl::StatusOr<std::unique_ptr<Sandbox>> Supervisor::StartContainer(
+    Machine& machine, std::shared_ptr<DataFolder>* data) {
+  if (machine.root.storage == nullptr) {
+    WR_ASSIGN_OR_RETURN(machine.root.storage,
+                        Storage::Create(MountLabel(machine.node.host_name)));
+  }
+  WR_ASSIGN_OR_RETURN(const Descriptor layer, machine.root.storage->Mount(""));
+  std::vector<Descriptor> mounts;
+  WR_ASSIGN_OR_RETURN(
+      *data, machine.disk->MountVolumes(machine.node, &run_.audit.host_use(),
+                                        &mounts));
+  std::vector<int> volumes;
+  for (const Descriptor& mount : mounts) volumes.push_back(mount.get());
+  auto sandbox = Sandbox::Start(PlanSandbox(machine, layer.get(), volumes));
+  (*data)->UseFrom(machine.node.runtime);
+  if (CreatesNamesInVolumes(*machine.node.container)) (*data)->Rescan();
+  return sandbox;
 }
 
 absl::Status Supervisor::StartIdle(NodeId node) {
@@ -449,21 +511,16 @@ absl::Status Supervisor::StartIdle(NodeId node) {
     machine.network->ServeNames([this] { return DnsRecords(); });
     machine.last_pid = 1;
   }
+  std::shared_ptr<DataFolder> data;
   WR_ASSIGN_OR_RETURN(std::unique_ptr<Sandbox> sandbox,
-                      Sandbox::Start(PlanSandbox(machine)));
-  std::unique_ptr<DataFolder> data;
-  if (machine.node.disk != nullptr) {
-    const std::string volume =
-        machine.node.container ? machine.node.container->volume : kDataFolder;
-    const Descriptor top = sandbox->Open(volume, O_PATH | O_DIRECTORY);
-    WR_ASSIGN_OR_RETURN(
-        data,
-        DataFolder::Mount(OwnDescriptorPath(top.get()) + "/.",
-                          machine.node.disk, runtime, &machine.file_times));
-    data->OnSyncOrRename(
-        [this, node](const FileOperation& op) { OnDiskMoment(node, op); });
+                      machine.node.container
+                          ? StartContainer(machine, &data)
+                          : StartOnHostFiles(machine, &data));
+  if (data != nullptr) {
+    data->OnSyncOrRename([this](NodeId user, const FileOperation& op) {
+      OnDiskMoment(user, op);
+    });
   }
-  if (data == nullptr || data->empty()) machine.node.is_set_up = false;
   machine.log = StartLog(VisibleFolders(options_.host_folders));
   if (machine.node.container) machine.log.NoteImage();
   machine.kernel =
@@ -471,6 +528,7 @@ absl::Status Supervisor::StartIdle(NodeId node) {
                                std::move(sandbox), std::move(data),
                                RandomKey(world_->seed(), Purpose("guest"),
                                          node.value(), ++machine.starts));
+  if (machine.node.container) machine.root.Restore(*machine.kernel);
   return absl::OkStatus();
 }
 
@@ -583,19 +641,25 @@ void Supervisor::OnDiskMoment(NodeId node, const FileOperation& op) {
 // change what a crash leaves.
 void Supervisor::Stop(Machine& machine,
                       absl::FunctionRef<void(SimDisk&)> crash) {
-  if (machine.kernel != nullptr && machine.kernel->data() != nullptr) {
-    machine.kernel->data()->CollectMappedWrites();
-  }
+  DataFolder* const data =
+      machine.kernel == nullptr ? nullptr : machine.kernel->data();
+  if (data != nullptr && !data->stale()) data->CollectMappedWrites();
   if (machine.node.disk != nullptr) crash(*machine.node.disk);
+  if (data != nullptr && !data->stale() && machine.disk->HasOneUser()) {
+    machine.node.disk->ProcessKill();
+  }
+  if (machine.kernel != nullptr && machine.node.container)
+    machine.root.Save(*machine.kernel);
   if (machine.kernel != nullptr && machine.kernel->last_pid() != 0) {
     machine.last_pid = machine.kernel->last_pid() % kPidWrap;
   }
   machine.kernel.reset();
+  if (machine.disk != nullptr) machine.disk->Release();
 }
 
 void Supervisor::Kill(NodeId node) {
   WR_CHECK(Up(node));
-  Stop(Of(node), [](SimDisk& disk) { disk.ProcessKill(); });
+  Stop(Of(node), [](SimDisk&) {});
 }
 
 void Supervisor::Terminate(NodeId node) {

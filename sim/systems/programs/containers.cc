@@ -16,9 +16,6 @@
 namespace wringer::sim {
 namespace {
 
-// The disk of a node whose image has no volume, but files in /data.
-constexpr char kUnusedVolume[] = "/.wringer/disk";
-
 absl::Status GroupError(Slice problem, Slice advice) {
   return absl::InvalidArgumentError(
       absl::StrCat(problem, guest::kAdvicePrefix, advice));
@@ -28,30 +25,108 @@ absl::Status GroupError(Slice problem, Slice advice) {
 absl::StatusOr<std::string> MountPoint(const image::Image& image, Slice path) {
   WR_ASSIGN_OR_RETURN(std::string resolved,
                       image::ResolveInRoot(image.root(), path));
-  for (const Slice own :
-       {"/proc", "/sys", "/dev", "/files", "/.wringer", "/.host"}) {
-    if (!resolved.empty() && !guest::IsAtOrUnder(resolved, own)) continue;
-    return GroupError(absl::StrCat("invalid mount point \"", path, "\""),
-                      "choose another directory");
-  }
-  return resolved;
+  if (CanBeMountPoint(resolved)) return resolved;
+  return GroupError(absl::StrCat("invalid mount point \"", path, "\""),
+                    "choose another directory");
 }
 
-absl::StatusOr<std::string> VolumeOf(const GuestSpec& group,
-                                     const image::Image& image) {
-  if (group.volume.empty() && image.volumes.size() > 1) {
+// Until ArrangeDisks, `on_disk` has the volume's name or host path, or is
+// empty.
+absl::StatusOr<guest::Volume> VolumeOf(const Scenario& scenario, NodeId node,
+                                       const image::Image& image,
+                                       const VolumeSpec& spec) {
+  guest::Volume volume{
+      .on_disk = ExpandPlaceholders(scenario, node, spec.source),
+      .read_only = spec.read_only};
+  WR_ASSIGN_OR_RETURN(volume.target, MountPoint(image, spec.target));
+  if (!spec.is_host_path()) {
+    volume.source = image.root() + volume.target;
+    return volume;
+  }
+  const guest::HostView view = HostViewOf(scenario);
+  volume.on_disk = volume.host_path = GuestPathOf(scenario, volume.on_disk);
+  volume.source = view.RealPath(volume.host_path);
+  std::error_code error;
+  if (std::filesystem::is_other(volume.source, error)) {
     return GroupError(
-        "a node has one disk, but the image has the volumes " +
-            absl::StrJoin(image.volumes, ", "),
-        "set `volume` to the one whose files must survive a crash");
+        view.Location(volume.host_path) + " is not a file or directory",
+        "remove it from `volumes`");
   }
-  if (group.volume.empty() && image.volumes.empty()) {
-    WR_ASSIGN_OR_RETURN(const std::string data,
-                        MountPoint(image, guest::kDataFolder));
-    return HasFiles(image, data) ? kUnusedVolume : data;
+  if (volume.host_path == "/" ||
+      guest::IsAtOrUnder(
+          ProjectDirectory(scenario),
+          guest::HostView{view.project}.Location(volume.host_path))) {
+    return GroupError(
+        absl::StrCat(
+            "the volume \"", spec.source,
+            "\" contains the current directory, which changes with each run"),
+        "name a subdirectory, or use `mounts` for read-only access");
   }
-  return MountPoint(
-      image, group.volume.empty() ? image.volumes.front() : group.volume);
+  return volume;
+}
+
+// Call it after the mounts are set. As in Docker, an image's VOLUME counts
+// unless the scenario mounts something else there.
+absl::Status AddVolumes(const Scenario& scenario, NodeId node,
+                        const image::Image& image,
+                        guest::Container* container) {
+  const GuestSpec& group = GuestOf(scenario, node);
+  StringSet targets;
+  for (const guest::BindMount& mount : container->mounts)
+    targets.insert(mount.target);
+  const auto claim = [&](const std::string& target) {
+    return targets.insert(target).second
+               ? absl::OkStatus()
+               : GroupError("two mounts at " + target,
+                            "remove one from `volumes`, `mounts` or `tmpfs`");
+  };
+  for (const std::string& path : group.tmpfs) {
+    WR_ASSIGN_OR_RETURN(const std::string target, MountPoint(image, path));
+    WR_RETURN_IF_ERROR(claim(target));
+    container->tmpfs.push_back(target);
+  }
+  for (const std::string& text : group.volumes) {
+    WR_ASSIGN_OR_RETURN(guest::Volume volume,
+                        VolumeOf(scenario, node, image, *ParseVolume(text)));
+    WR_RETURN_IF_ERROR(claim(volume.target));
+    container->volumes.push_back(std::move(volume));
+  }
+  std::vector<std::string> implied = image.volumes;
+  if (implied.empty() && group.volumes.empty()) implied = {guest::kDataFolder};
+  for (const std::string& path : implied) {
+    WR_ASSIGN_OR_RETURN(guest::Volume volume,
+                        VolumeOf(scenario, node, image, {"", path}));
+    if (targets.insert(volume.target).second)
+      container->volumes.push_back(std::move(volume));
+  }
+  return absl::OkStatus();
+}
+
+// Names the volumes of one disk. A single directory is the whole disk.
+void NameVolumes(const std::vector<guest::Volume*>& volumes) {
+  StringMap<std::string> by_source;
+  StringSet names;
+  for (guest::Volume* volume : volumes) {
+    const std::string source = volume->on_disk;
+    if (!source.empty() && by_source.contains(source)) {
+      volume->on_disk = by_source[source];
+      continue;
+    }
+    std::string name = source.empty() || source.starts_with('/')
+                           ? volume->target.substr(1)
+                           : source;
+    std::ranges::replace(name, '/', '-');
+    name = name.substr(0, 200);
+    while (name == "." || name == ".." || !names.insert(name).second)
+      name += "+";
+    volume->on_disk = by_source[source] = "/" + name;
+  }
+  const auto is_file = [](const guest::Volume* volume) {
+    std::error_code error;
+    return std::filesystem::is_regular_file(volume->source, error);
+  };
+  if (names.size() != 1 || std::ranges::any_of(volumes, is_file)) return;
+  for (guest::Volume* volume : volumes) volume->on_disk = "";
 }
 
 absl::StatusOr<std::vector<guest::BindMount>> MountsOf(
@@ -112,8 +187,8 @@ absl::Status Configure(const Scenario& scenario, const image::Image& image,
                           image, group.user.empty() ? image.user : group.user));
   guest::Container container{
       .root = image.root(), .user = user.id, .group = user.group};
-  WR_ASSIGN_OR_RETURN(container.volume, VolumeOf(group, image));
   WR_ASSIGN_OR_RETURN(container.mounts, MountsOf(scenario, id, image));
+  WR_RETURN_IF_ERROR(AddVolumes(scenario, id, image, &container));
   WR_ASSIGN_OR_RETURN(
       const std::string workdir,
       image::ResolveInRoot(
@@ -121,16 +196,6 @@ absl::Status Configure(const Scenario& scenario, const image::Image& image,
                             ? image.working_directory
                             : ExpandPlaceholders(scenario, id, group.workdir)));
   if (!workdir.empty()) container.working_directory = workdir;
-  const std::string inside = container.volume + "/";
-  if (workdir.starts_with(inside) ||
-      std::ranges::any_of(container.mounts, [&](const guest::BindMount& mount) {
-        return guest::IsAtOrUnder(mount.target, container.volume);
-      })) {
-    return GroupError(
-        absl::StrCat("the disk at ", container.volume,
-                     " would hide a mount or the working directory"),
-        "change `volume`, `mounts` or `workdir`");
-  }
   if (group.run.empty() && RoleOf(group) != NodeRole::kDriver) {
     node->arguments = ArgumentsOf(scenario, id, image);
     if (node->arguments.empty()) {
@@ -172,10 +237,17 @@ std::vector<std::string> ShownPaths(const Scenario& scenario) {
   for (const GuestSpec& group : spec.guests) {
     shows_system |= group.image.empty();
     paths.insert(paths.end(), group.folders.begin(), group.folders.end());
-    for (const std::string& mount : group.mounts) {
+    std::vector<std::string> sources;
+    for (const std::string& mount : group.mounts)
+      sources.push_back(mount.substr(0, mount.rfind(':')));
+    for (const std::string& text : group.volumes) {
+      const VolumeSpec volume = *ParseVolume(text);
+      if (volume.is_host_path()) sources.push_back(volume.source);
+    }
+    for (const std::string& source : sources) {
       for (const std::string& name : group.nodes) {
-        paths.push_back(ExpandPlaceholders(scenario, NodeNamed(scenario, name),
-                                           mount.substr(0, mount.rfind(':'))));
+        paths.push_back(
+            ExpandPlaceholders(scenario, NodeNamed(scenario, name), source));
       }
     }
   }
@@ -208,11 +280,6 @@ std::vector<std::string> HostPathsOf(const Scenario& scenario) {
   return RealPathsOf(paths, {});
 }
 
-bool HasFiles(const image::Image& image, const std::string& path) {
-  std::error_code error;
-  return !std::filesystem::is_empty(image.root() + path, error) && !error;
-}
-
 absl::StatusOr<const image::Image*> ImageStore::Get(const Scenario& scenario,
                                                     const GuestSpec& group) {
   const ProgramsSpec& spec = Programs(scenario);
@@ -240,6 +307,44 @@ absl::Status UseImage(const Scenario& scenario, const image::Image& image,
   if (status.ok()) return status;
   return absl::InvalidArgumentError(absl::StrCat(
       "the image of ", NodeName(node->runtime->id()), ": ", status.message()));
+}
+
+absl::StatusOr<std::map<NodeId, NodeId>> ArrangeDisks(
+    const Scenario& scenario, std::vector<guest::GuestNode>* nodes) {
+  std::vector<std::size_t> owners(nodes->size());  // indexes in `nodes`
+  StringMap<std::size_t> first_users;
+  for (std::size_t i = 0; i < nodes->size(); ++i) {
+    owners[i] = i;
+    if (!(*nodes)[i].container) continue;
+    for (const guest::Volume& volume : (*nodes)[i].container->volumes) {
+      if (volume.on_disk.empty()) continue;
+      const std::size_t other =
+          owners[first_users.emplace(volume.on_disk, i).first->second];
+      const std::size_t own = owners[i];
+      std::replace(owners.begin(), owners.begin() + std::ptrdiff_t(i) + 1,
+                   std::max(own, other), std::min(own, other));
+    }
+  }
+  std::map<NodeId, NodeId> shared;
+  std::map<std::size_t, std::vector<guest::Volume*>> disks;
+  for (std::size_t i = 0; i < nodes->size(); ++i) {
+    guest::GuestNode& node = (*nodes)[i];
+    if (!node.container) continue;
+    for (guest::Volume& volume : node.container->volumes)
+      disks[owners[i]].push_back(&volume);
+    if (std::ranges::count(owners, owners[i]) == 1) continue;
+    const NodeId id = node.runtime->id();
+    if (RoleOf(GuestOf(scenario, id)) == NodeRole::kDriver) {
+      return GroupError(
+          absl::StrCat("the driver ", NodeName(id),
+                       " shares a volume, so a power loss would stop it"),
+          "remove the volume, and run the commands that need it on a server");
+    }
+    node.disk = (*nodes)[owners[i]].disk;
+    if (owners[i] != i) shared[id] = (*nodes)[owners[i]].runtime->id();
+  }
+  for (const auto& [owner, volumes] : disks) NameVolumes(volumes);
+  return shared;
 }
 
 }  // namespace wringer::sim

@@ -1,8 +1,9 @@
 // Turns a [[guests]] group with an image into nodes for the supervisor, by
-// Docker's rules for the entry point, environment, user and volume.
+// Docker's rules for the entry point, environment, user and volumes.
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_CONTAINERS_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_CONTAINERS_H_
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -29,14 +30,16 @@ class ImageStore {
 // See RunsOnHost::ExposedPaths. The files of a bundle are not the host's.
 std::vector<std::string> HostPathsOf(const Scenario& scenario);
 
-// True if the image has a file, or a directory that is not empty, at this
-// resolved path.
-bool HasFiles(const image::Image& image, const std::string& path);
-
 // Adds the container, the program and the image's environment to `node`, whose
 // own environment takes precedence.
 absl::Status UseImage(const Scenario& scenario, const image::Image& image,
                       guest::GuestNode* node);
+
+// Gives containers that share a volume, directly or through others, the disk of
+// the first one, and decides where each volume is on its disk. Returns that
+// first node for each of the others. Call it after UseImage.
+absl::StatusOr<std::map<NodeId, NodeId>> ArrangeDisks(
+    const Scenario& scenario, std::vector<guest::GuestNode>* nodes);
 
 }  // namespace wringer::sim
 

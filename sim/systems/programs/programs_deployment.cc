@@ -83,6 +83,9 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   // ---- GuestDeployment ----
   DeathReport StopServer(Machine* host, Death death,
                          const PowerLossChoice& choice) override;
+  bool HasFinished(NodeId node) const override {
+    return finished_jobs_.contains(node);
+  }
   bool TakeMessage(const guest::OutputLine& line) override;
   void OnLogLine(const guest::OutputLine& line) override;
   void OnExit(const guest::CommandExit& exit) override;
@@ -108,8 +111,6 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   void UseCachedSetup(const guest::GuestOptions& options, SetupCache* setups,
                       guest::GuestNode* node);
   bool StartFailed() const { return last_exit() || Aborted(); }
-  void NoteHiddenFiles(NodeId node, const image::Image& root,
-                       const std::string& volume);
   // Runs the world until `done`, and returns it. Gives up after kStepLimit and
   // `extra_time`, or if the start has failed.
   bool AwaitStep(absl::FunctionRef<bool()> done, Nanos extra_time = 0);
@@ -181,7 +182,7 @@ guest::GuestOptions ProgramsDeployment::OptionsForGuests() const {
 void ProgramsDeployment::UseCachedSetup(const guest::GuestOptions& options,
                                         SetupCache* setups,
                                         guest::GuestNode* node) {
-  if (node->setup.empty()) return;
+  if (node->setup.empty() || !DiskPeers(node->runtime->id()).empty()) return;
   std::vector<std::vector<std::string>> host_names;
   for (const auto& [id, row] : groups_) {
     host_names.push_back(row->aliases);
@@ -202,16 +203,6 @@ void ProgramsDeployment::UseCachedSetup(const guest::GuestOptions& options,
   node->disk->Restore(setup->disk);
   node->is_set_up = true;
   setup_audits_.push_back(setup->audit);
-}
-
-// Docker would copy them into the new volume.
-void ProgramsDeployment::NoteHiddenFiles(NodeId node, const image::Image& root,
-                                         const std::string& volume) {
-  if (!HasFiles(root, volume)) return;
-  guest_result().remarks.emplace_back(
-      "volume",
-      absl::StrCat("the disk of ", NodeName(node),
-                   " starts empty, and hides the image's files in ", volume));
 }
 
 absl::Status ProgramsDeployment::Create(SetupCache* setups,
@@ -253,10 +244,11 @@ absl::Status ProgramsDeployment::Create(SetupCache* setups,
       WR_ASSIGN_OR_RETURN(const image::Image* const root,
                           images->Get(scenario(), row));
       WR_RETURN_IF_ERROR(UseImage(scenario(), *root, &nodes.back()));
-      NoteHiddenFiles(node, *root, nodes.back().container->volume);
     }
-    UseCachedSetup(options, setups, &nodes.back());
   }
+  WR_ASSIGN_OR_RETURN(const auto shared, ArrangeDisks(scenario(), &nodes));
+  for (const auto& [node, owner] : shared) ShareDisk(node, owner);
+  for (guest::GuestNode& node : nodes) UseCachedSetup(options, setups, &node);
   for (const NodeId client : Clients()) {
     if (!clients_are_guests()) break;
     nodes.push_back(
@@ -630,7 +622,7 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
   }
   // A file system that has become read-only needs a restart of the node. The
   // fault that has caused this makes one when it ends.
-  if ((machine(node).disk().read_only() &&
+  if ((DiskOwner(node).disk().read_only() &&
        testbed().driver->InForce().empty()) ||
       !restarts_->OnExit(exit, output(node).ReasonForExit(world().now()))) {
     return false;

@@ -73,7 +73,9 @@ std::optional<FinishedSetup> RunSetup(const SetupInputs& inputs) {
   }
   FinishedSetup setup{machines[inputs.node.value() - 1]->disk().VisibleImage(),
                       (*guests)->audit()};
-  if (setup.disk.files().empty()) return std::nullopt;
+  // The files that a volume starts with are not the work of the setup.
+  if (machines[inputs.node.value() - 1]->disk().stats().writes == 0)
+    return std::nullopt;
   return setup;
 }
 

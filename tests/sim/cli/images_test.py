@@ -73,11 +73,33 @@ class Containers(WithImages):
                      "<5:6 /new/directory / image image >", "<70:71 /new/directory /srv image image image>"):
             self.assertIn(line, said)
 
-    def test_only_the_synced_volume_survives_a_power_loss(self):
-        start = """cd /db; echo "<"$(cat synced /etc/motd /scratch 2>/dev/null)">"; test -e synced && exec sleep 999
-echo kept > new; mv new synced; sync; echo changed > /etc/motd; echo lost > /scratch; exec sleep 999"""
-        text = guests("db", image=self.image(files={"etc/motd": "image"}, Volumes={"/db": {}}), run=start)
-        self.assertIn("<kept image>", self.output(text + faults({"at": "500ms", "do": "power-loss", "node": "db", "for": "100ms"})))
+    def test_the_root_and_the_synced_volumes_survive_but_tmpfs_does_not(self):
+        start = """cd /db; echo "<"$(cat synced /log/synced /etc/motd /run/pid 2>/dev/null)">"; test -e synced && exec sleep 999
+echo kept > new; mv new synced; echo also > /log/synced; sync; echo changed > /etc/motd; echo lost > /run/pid; exec sleep 999"""
+        text = guests("db", image=self.image(files={"etc/motd": "image"}, Volumes={"/db": {}, "/log": {}}), tmpfs=["/run"], run=start)
+        for kind in "crash", "power-loss":
+            self.assertIn("<kept also changed>", self.output(text + faults({"at": "500ms", "do": kind, "node": "db", "for": "100ms"})))
+
+    def test_writable_bind_mounts_are_copies(self):
+        os.mkdir(self.path("state"))
+        self.write("state/old", "old\n")
+        self.write("db.conf", "conf\n")
+        run = 'for f in /s/old /etc/c /n/f; do echo new >> $f; done; echo "<"$(cat /s/old /etc/c /n/f /s/in/c)">"; ' + IDLE
+        self.assertIn("<old new conf new new conf>", self.output(guests(
+            "db", image=self.image(), volumes=["./state:/s", "./db.conf:/etc/c", "./absent:/n"], mounts=["db.conf:/s/in/c"], run=run)))
+        self.assertEqual(os.listdir(self.path("state")), ["old"])
+        self.assertEqual(pathlib.Path(self.path("db.conf")).read_text(), "conf\n")
+        self.assertFalse(os.path.exists(self.path("absent")))
+
+    def test_a_shared_volume_shares_power_losses_but_not_crashes(self):
+        image = self.image()
+        text = (guests("job", image=image, role="job", volumes=["v:/v"], run="echo job >> /v/log; sync") +
+                guests("a", "b", image=image, volumes=["v:/shared", "/own"], depends_on=["job"],
+                       run="echo {node} >> /shared/log; sync; " + IDLE) +
+                command('echo "<"$(cat /shared/log)">"', node="a"))
+        for kind, starts in ("crash", ["a", "b", "b", "job"]), ("power-loss", ["a", "a", "b", "b", "job"]):
+            said = self.run_text(0, text + faults({"at": "500ms", "do": kind, "node": "b", "for": "100ms"}), "--log", "node")
+            self.assertEqual(sorted(re.search("<(job.*?)>", said)[1].split()), starts)
 
     def test_faults_find_the_syscalls_on_a_volume(self):
         text = guests("db", image=self.image(Volumes={"/var/db": {}}), run="sleep 0.2; cd /var/db; >new; mv new old; " + IDLE)
@@ -113,11 +135,11 @@ echo "<$(id -un) $(stat -c %U /data)>"; setpriv --reuid=0 id || echo "<stays app
         self.assertIn("<app>", self.output(guests("db", image="root", user="app", run='echo "<$(id -un)>"; >/etc/new; ' + IDLE)))
         self.assertFalse(os.path.exists(self.path("root/etc/new")))
 
-    def test_the_default_volume_hides_no_files(self):
+    def test_a_volume_starts_with_the_files_of_the_image(self):
         image = self.image(files={"data/seed": "seed"})
         show = 'echo "<$(cat /data/seed)>"; ' + IDLE
         self.assertIn("<seed>", self.output(guests("db", image=image, run=show)))
-        self.assertIn("hides the image's files in /data", self.output(guests("db", image=image, run=show, volume="/data")))
+        self.assertIn("<seed>", self.output(guests("db", image=image, run=show, volumes=["name:/data", "/other"])))
 
     def test_a_restart_policy_keeps_the_writable_layer(self):
         once = 'test -e /ran && echo "<again>" && exec sleep 999; >/ran; exit 1'
@@ -145,13 +167,14 @@ echo "<$(id -un) $(stat -c %U /data)>"; setpriv --reuid=0 id || echo "<stays app
         for keys, message in (({"image": "postgres:17"}, "docker save"),
                               ({"image": self.write("cut.tar", "x" * 600)}, "not a tar archive"),
                               ({"image": self.image("empty.tar")}, "no ENTRYPOINT or CMD"),
-                              ({"image": self.image("two.tar", Volumes={"/a": {}, "/b": {}})}, "set `volume`"),
+                              ({"image": image, "volumes": ["a/b:/c"]}, "invalid volume"),
+                              ({"image": image, "volumes": [".:/app"]}, "contains the current directory"),
                               ({"image": image, "command": ["absent"], "ready": {"port": 1}}, 'cannot execute "absent"'),
                               ({"image": image, "user": "absent"}, 'no user "absent"'),
                               ({"image": image, "mounts": ["absent:/a"]}, "file or directory not found"),
-                              ({"image": image, "mounts": ["tiny.toml:/data/a"]}, "would hide a mount"),
+                              ({"image": image, "mounts": ["tiny.toml:/a"], "volumes": ["/a"]}, "two mounts at /a"),
                               ({"image": image, "mounts": ["a:/b:ro"]}, "invalid mount"),
-                              ({"image": image, "volume": "/proc/1"}, "invalid mount point"),
+                              ({"image": image, "volumes": ["/proc/1"]}, "invalid mount point"),
                               ({"run": IDLE, "user": "app"}, "`user` requires an image")):
             with self.subTest(message):
                 self.assertIn(message, self.run_text(2, guests("db", **keys)))
@@ -259,6 +282,11 @@ class FromCompose(WithImages):
         with open(self.path("first.toml"), "a", encoding="utf-8") as scenario:
             scenario.write(command("test $DB_PASSWORD = hunter2", node="db"))
         self.call(0, "run", "first.toml")
+
+    def test_init_says_what_a_run_would_reject(self):
+        mount = {"type": "bind", "source": self.path("absent"), "target": "/a", "read_only": True}
+        self.write("config.json", json.dumps({"services": {"db": {"image": "db", "volumes": [mount]}}}))
+        self.assertIn("absent is not a file or directory: create it", self.call(0, "init", "--from", "config.json"))
 
     def test_bad_input_writes_nothing(self):
         self.write("empty.json", "{}")

@@ -28,7 +28,8 @@ class WithFiles : public testing::Test {
     std::filesystem::create_directories(top_ + name + "/bin");
     std::filesystem::copy_file(kBuiltContained, top_ + name + "/bin/probe",
                                std::filesystem::copy_options::skip_existing);
-    return {.container = Container{.root = top_ + name, .volume = "/var/db"}};
+    return {.container =
+                Container{.root = top_ + name, .volumes = {{"/var/db"}}}};
   }
 
   std::string top_ = "/tmp/wringer-files-XXXXXX";
@@ -70,9 +71,8 @@ TEST_F(Containers, WorkWithoutPrivileges) {
   const auto run = [&] {
     Write("/mine/file");
     std::filesystem::copy_file(top_ + "/probe", top_ + "/mine/probe");
-    GuestCluster cluster(
-        1,
-        {{.container = Container{.root = top_ + "/mine", .volume = "/data"}}});
+    GuestCluster cluster(1, {{.container = Container{.root = top_ + "/mine",
+                                                     .volumes = {{"/data"}}}}});
     return cluster.Shell(kN1, "/probe change /file");
   };
   EXPECT_TRUE(absl::StartsWith(AsPlainUser(run), "write: 1, chown: 0\n"));
@@ -89,6 +89,10 @@ TEST_F(Containers, AChangedFileKeepsItsInodeAndGetsASimulatedTime) {
   EXPECT_EQ(cluster.Shell(kN1, "probe change /etc/motd"), expected(6));
   EXPECT_EQ(cluster.Shell(kN1, "probe change /etc/motd"), expected(7));
   cluster.guests().Kill(kN1);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "probe change /etc/motd"), expected(8));
+  cluster.guests().Kill(kN1);
+  cluster.guests().ResetRoot(kN1);
   cluster.Start(kN1);
   EXPECT_EQ(cluster.Shell(kN1, "probe change /etc/motd"), expected(6));
   EXPECT_EQ(ReadText(top_ + "/image/etc/motd"), "hello");

@@ -29,13 +29,38 @@ using reports::TextMember;
 using Words = std::vector<std::string>;
 
 // Keys of a service that become keys of the scenario, or that cannot matter.
-constexpr Slice kHandledKeys[] = {
-    "image",    "build",       "command",     "entrypoint",       "environment",
-    "user",     "working_dir", "hostname",    "container_name",   "links",
-    "networks", "depends_on",  "healthcheck", "restart",          "volumes",
-    "deploy",   "scale",       "ports",       "expose",           "labels",
-    "logging",  "pull_policy", "platform",    "profiles",         "init",
-    "develop",  "annotations", "stop_signal", "stop_grace_period"};
+constexpr Slice kHandledKeys[] = {"image",
+                                  "build",
+                                  "command",
+                                  "entrypoint",
+                                  "environment",
+                                  "user",
+                                  "working_dir",
+                                  "hostname",
+                                  "container_name",
+                                  "links",
+                                  "networks",
+                                  "depends_on",
+                                  "healthcheck",
+                                  "restart",
+                                  "volumes",
+                                  "deploy",
+                                  "scale",
+                                  "ports",
+                                  "expose",
+                                  "labels",
+                                  "logging",
+                                  "pull_policy",
+                                  "platform",
+                                  "profiles",
+                                  "init",
+                                  "develop",
+                                  "annotations",
+                                  "stop_signal",
+                                  "stop_grace_period",
+                                  "secrets",
+                                  "configs",
+                                  "tmpfs"};
 
 constexpr char kDriverTemplate[] = R"(
 # A run needs something to check. Add a test driver, with your load and your tests:
@@ -274,7 +299,7 @@ class ComposeConverter {
     SetText("user", TextMember(service, "user"));
     SetText("workdir", TextMember(service, "working_dir"));
     AddEnvironment(name, Member(service, "environment"));
-    AddVolumes(name, Member(service, "volumes"));
+    AddStorage(name, service);
     const bool is_job = IsJob(name);
     if (is_job) Set("role", "\"job\"");
     AddLifecycle(name, service, is_job);
@@ -284,10 +309,7 @@ class ComposeConverter {
           service.items[i].type == Json::Type::kNull) {
         continue;
       }
-      Unsupported(name,
-                  key + (key == "secrets" || key == "configs"
-                             ? ": not supported; mount the files with `mounts`"
-                             : ": not supported"));
+      Unsupported(name, key + ": not supported");
     }
     for (const std::string& key : deploy.names) {
       const Json& value = Member(deploy, key);
@@ -400,35 +422,115 @@ class ComposeConverter {
     if (!lines.empty()) Set("environment", absl::StrCat("[\n", lines, "]"));
   }
 
-  void AddVolumes(const std::string& name, const Json& volumes) {
+  struct Storage {
+    Words volumes;
     Words mounts;
-    std::string disk;
-    for (const Json& volume : volumes.items) {
-      const Slice type = TextMember(volume, "type");
-      const Slice target = TextMember(volume, "target");
-      Slice source = TextMember(volume, "source");
-      const std::string where = absl::StrCat(name, ": the volume at ", target);
-      if (type == "bind") {
-        if (source == source_.directory) source = ".";
-        absl::ConsumePrefix(&source, source_.directory + "/");
-        mounts.push_back(Unescaped(absl::StrCat(source, ":", target)));
-        if (Member(volume, "read_only").boolean) continue;
-        Unsupported(
-            where,
-            "mounted read-only; if the service keeps its data there, make "
-            "it the `volume`");
-      } else if (type == "volume" && disk.empty()) {
-        disk = std::string(target);
-        if (source.empty() || volumes_.emplace(source).second) continue;
-        Unsupported(
-            where,
-            "not shared with other services; each node has its own disk");
-      } else if (type != "tmpfs") {
-        Unsupported(where, "in memory, because a node has only one disk");
-      }
+    Words tmpfs;
+  };
+
+  // Relative to the scenario's directory, if it is inside that.
+  std::string SourcePath(Slice path) const {
+    if (path == source_.directory) return ".";
+    absl::ConsumePrefix(&path, source_.directory + "/");
+    return Unescaped(path);
+  }
+
+  void AddMount(const std::string& source, const std::string& target,
+                Storage* storage) {
+    storage->mounts.push_back(absl::StrCat(source, ":", target));
+    result_.mount_sources.insert(source);
+  }
+
+  void AddVolume(const std::string& name, const Json& volume,
+                 Storage* storage) {
+    const Slice type = TextMember(volume, "type");
+    const Slice source = TextMember(volume, "source");
+    const std::string target = Unescaped(TextMember(volume, "target"));
+    const std::string where = absl::StrCat(name, ": the volume at ", target);
+    const bool read_only = Member(volume, "read_only").boolean;
+    if (!target.starts_with('/') || !CanBeMountPoint(target)) {
+      if (target != "/dev/shm")
+        Unsupported(where, "skipped, because nothing can be mounted there");
+    } else if (type == "tmpfs") {
+      storage->tmpfs.push_back(target);
+    } else if (type == "volume") {
+      storage->volumes.push_back(absl::StrCat(PlainName(source),
+                                              source.empty() ? "" : ":", target,
+                                              read_only ? ":ro" : ""));
+      for (const std::string& key : Member(volume, "volume").names)
+        Unsupported(where, key + ": not supported");
+    } else if (type != "bind") {
+      Unsupported(where, absl::StrCat("skipped, because its type is ", type));
+    } else if (absl::EndsWith(source, ".sock")) {
+      Unsupported(where,
+                  "skipped, because guests cannot use sockets of the host");
+    } else if (source == "/" || guest::IsAtOrUnder(source_.directory, source)) {
+      AddMount(SourcePath(source), target, storage);
+      if (read_only) return;
+      Unsupported(where,
+                  "mounted read-only, because it has the results of each run. "
+                  "List the subdirectories that the service writes in "
+                  "`volumes`, and create them");
+    } else if (read_only && !IsWrittenByAnyService(source)) {
+      AddMount(SourcePath(source), target, storage);
+    } else {
+      const std::string path = SourcePath(source);
+      storage->volumes.push_back(absl::StrCat(path.starts_with('/') ? "" : "./",
+                                              path, ":", target,
+                                              read_only ? ":ro" : ""));
+      result_.volume_sources.insert(path);
     }
-    SetText("volume", disk);
-    SetList("mounts", mounts);
+  }
+
+  bool IsWrittenByAnyService(Slice source) const {
+    return absl::c_any_of(services_.items, [&](const Json& service) {
+      return absl::c_any_of(Member(service, "volumes").items,
+                            [&](const Json& volume) {
+                              return TextMember(volume, "source") == source &&
+                                     !Member(volume, "read_only").boolean;
+                            });
+    });
+  }
+
+  // `kind` is "secrets" or "configs", and `directory` their default place.
+  void AddFiles(const std::string& name, const Json& service, Slice kind,
+                Slice directory, Storage* storage) {
+    for (const Json& use : Member(service, kind).items) {
+      const std::string key(use.type == Json::Type::kString
+                                ? Slice(use.text)
+                                : TextMember(use, "source"));
+      std::string target = Unescaped(TextMember(use, "target"));
+      if (target.empty()) target = key;
+      if (!target.starts_with('/')) target = absl::StrCat(directory, target);
+      const Slice file =
+          TextMember(Member(Member(project_, kind), key), "file");
+      if (!file.empty()) {
+        AddMount(SourcePath(file), target, storage);
+        continue;
+      }
+      Unsupported(
+          name, absl::StrCat(kind, ": ", key,
+                             " is not a file; write it to one, and add \"FILE:",
+                             target, "\" to `mounts`"));
+    }
+  }
+
+  void AddStorage(const std::string& name, const Json& service) {
+    Storage storage;
+    for (const Json& volume : Member(service, "volumes").items)
+      AddVolume(name, volume, &storage);
+    AddFiles(name, service, "secrets", "/run/secrets/", &storage);
+    AddFiles(name, service, "configs", "/", &storage);
+    const Json& tmpfs = Member(service, "tmpfs");
+    for (const std::string& entry : tmpfs.type == Json::Type::kString
+                                        ? Words{tmpfs.text}
+                                        : WordsIn(tmpfs)) {
+      const std::string target = entry.substr(0, entry.find(':'));
+      if (CanBeMountPoint(target)) storage.tmpfs.push_back(target);
+    }
+    SetList("volumes", storage.volumes);
+    SetList("mounts", storage.mounts);
+    SetList("tmpfs", storage.tmpfs);
   }
 
   void AddLifecycle(const std::string& name, const Json& service, bool is_job) {
@@ -499,7 +601,6 @@ class ComposeConverter {
   StringSet done_;
   StringMap<StringSet> awaited_;  // see AwaitedBy
   StringSet networks_;
-  StringSet volumes_;
 };
 
 }  // namespace

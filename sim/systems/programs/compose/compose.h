@@ -31,6 +31,9 @@ struct ComposeScenario {
   std::vector<std::string> secrets;
   // The image of each archive that the scenario names, by path.
   StringMap<std::string> images;
+  // The host paths in `mounts`, which must exist, and those in `volumes`.
+  StringSet mount_sources;
+  StringSet volume_sources;
 };
 
 // Fails if the JSON has no services, or if they depend on each other in a

@@ -140,7 +140,8 @@ void CheckImages(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
         {"command", group.command.has_value()},
         {"user", !group.user.empty()},
         {"workdir", !group.workdir.empty()},
-        {"volume", !group.volume.empty()},
+        {"volumes", !group.volumes.empty()},
+        {"tmpfs", !group.tmpfs.empty()},
         {"mounts", !group.mounts.empty()}};
     for (const auto& [key, is_set] : keys) {
       if (!is_set || !group.image.empty()) continue;
@@ -159,7 +160,14 @@ void CheckImages(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
         continue;
       diagnostics->Error(path + "mounts",
                          absl::StrCat("invalid mount \"", mount, "\""),
-                         "write SOURCE:/TARGET; all mounts are read-only");
+                         "write SOURCE:/TARGET; all mounts are read-only, and "
+                         "`volumes` are writable");
+    }
+    for (const std::string& volume : group.volumes) {
+      if (ParseVolume(volume)) continue;
+      diagnostics->Error(
+          path + "volumes", absl::StrCat("invalid volume \"", volume, "\""),
+          "write /TARGET, NAME:/TARGET or ./PATH:/TARGET, and optionally :ro");
     }
   }
   const auto& bundle = Programs(scenario).bundle;

@@ -161,11 +161,14 @@ const Table& GuestTable() {
                                           "\"redis\""),
        Value<OptionalTextCodec, &S::workdir>(
            "workdir", "replaces the image's WORKDIR", "\"/app\""),
-       Value<OptionalTextCodec, &S::volume>(
-           "volume",
-           "mount point of the node's disk; unset: the image's only VOLUME, or "
-           "/data",
-           "\"/var/lib/redis\""),
+       Value<StringListCodec, &S::volumes>(
+           "volumes",
+           "[SOURCE:]TARGET[:ro] on the node's disk, in addition to the "
+           "image's; SOURCE is a name, or a ./PATH to copy; equal sources are "
+           "shared",
+           "[\"data:/var/lib/redis\"]"),
+       Value<StringListCodec, &S::tmpfs>(
+           "tmpfs", "directories that are empty at each start", "[\"/run\"]"),
        Value<StringListCodec, &S::mounts>(
            "mounts",
            "SOURCE:TARGET mounts a file or directory in the image, read-only",

@@ -34,6 +34,10 @@ bool HasFixedProjectPath(const Scenario& scenario) {
     for (const std::string& mount : group.mounts) {
       paths.push_back(mount.substr(0, mount.rfind(':')));
     }
+    for (const std::string& text : group.volumes) {
+      const std::optional<VolumeSpec> volume = ParseVolume(text);
+      if (volume && volume->is_host_path()) paths.push_back(volume->source);
+    }
   }
   bool shows_project = false;
   for (const std::string& written : paths) {
@@ -64,6 +68,31 @@ std::uint32_t NumberInName(Slice name) {
 }
 
 }  // namespace
+
+std::optional<VolumeSpec> ParseVolume(Slice text) {
+  VolumeSpec volume;
+  volume.read_only = absl::ConsumeSuffix(&text, ":ro");
+  if (!volume.read_only) absl::ConsumeSuffix(&text, ":rw");
+  if (const std::size_t colon = text.rfind(':'); colon != Slice::npos) {
+    if (colon == 0) return std::nullopt;
+    volume.source = std::string(text.substr(0, colon));
+    text.remove_prefix(colon + 1);
+  }
+  volume.target = std::string(text);
+  if (!volume.target.starts_with('/') ||
+      (!volume.is_host_path() && absl::StrContains(volume.source, '/'))) {
+    return std::nullopt;
+  }
+  return volume;
+}
+
+bool CanBeMountPoint(Slice path) {
+  for (const Slice own :
+       {"/proc", "/sys", "/dev", "/files", "/.wringer", "/.host"}) {
+    if (guest::IsAtOrUnder(path, own)) return false;
+  }
+  return !path.empty() && path != "/";
+}
 
 NodeRole RoleOf(const GuestSpec& group) {
   return group.role.value_or(group.run.empty() && group.image.empty()

@@ -49,7 +49,8 @@ struct GuestSpec {
   std::optional<std::vector<std::string>> command;
   std::string user;
   std::string workdir;
-  std::string volume;
+  std::vector<std::string> volumes;  // see ParseVolume
+  std::vector<std::string> tmpfs;
   std::vector<std::string> mounts;  // "SOURCE:TARGET"
   std::string setup;
   std::string run;
@@ -60,6 +61,23 @@ struct GuestSpec {
   std::vector<std::string> spare_from;  // names of kinds of faults
   bool operator==(const GuestSpec&) const = default;
 };
+
+// An entry of `volumes`.
+struct VolumeSpec {
+  std::string source;  // a name or a path of the host; empty: anonymous
+  std::string target;
+  bool read_only = false;
+
+  bool is_host_path() const {
+    return source.starts_with('.') || source.starts_with('/') ||
+           source.starts_with("{here}");
+  }
+};
+
+// Reads Compose's short syntax, "[SOURCE:]/TARGET[:ro]".
+std::optional<VolumeSpec> ParseVolume(Slice text);
+// False for "/", and for the directories that Wringer fills in a container.
+bool CanBeMountPoint(Slice path);
 
 struct CommandTime {
   enum class Phase : std::uint8_t { kStart, kLoad, kRandom, kEnd };

@@ -54,8 +54,35 @@ TEST(Compose, TakesOverAService) {
   EXPECT_EQ(db.workdir, "/srv");
   EXPECT_EQ(db.restart, RestartPolicy::kAlways);
   EXPECT_EQ(db.ready.command, "pg_isready -d 'my db'");
-  EXPECT_EQ(db.volume, "/var/lib/db");
+  EXPECT_EQ(db.volumes, Texts{"data:/var/lib/db"});
   EXPECT_EQ(db.mounts, (Texts{"init:/init", "/home/me/shopping:/s"}));
+}
+
+TEST(Compose, ImportsEveryKindOfStorage) {
+  const absl::StatusOr<ComposeScenario> converted =
+      ConvertCompose({.json = R"({
+      "secrets": {"key": {"file": "/p/key.txt"}}, "configs": {"conf": {"file": "/etc/c"}},
+      "services": {
+        "a": {"image": "a", "tmpfs": ["/run:size=1m", "/dev/shm"],
+              "secrets": [{"source": "key"}, {"source": "key", "target": "other"}],
+              "configs": [{"source": "conf"}, {"source": "conf", "target": "/etc/a.conf"}],
+              "volumes": [{"type": "volume", "target": "/anonymous"},
+                          {"type": "volume", "source": "v", "target": "/v", "read_only": true},
+                          {"type": "bind", "source": "/p/state", "target": "/state"},
+                          {"type": "tmpfs", "target": "/cache"}]},
+        "b": {"image": "a",
+              "volumes": [{"type": "bind", "source": "/p/state", "target": "/s", "read_only": true}]}}})",
+                      .directory = "/p"});
+  ASSERT_TRUE(converted.ok());
+  EXPECT_EQ(converted->unsupported, Texts{});
+  const std::vector<GuestSpec> groups = GroupsOf(*converted);
+  EXPECT_EQ(groups.at(0).volumes,
+            (Texts{"/anonymous", "v:/v:ro", "./state:/state"}));
+  EXPECT_EQ(groups.at(0).mounts,
+            (Texts{"key.txt:/run/secrets/key", "key.txt:/run/secrets/other",
+                   "/etc/c:/conf", "/etc/c:/etc/a.conf"}));
+  EXPECT_EQ(groups.at(0).tmpfs, (Texts{"/cache", "/run"}));
+  EXPECT_EQ(groups.at(1).volumes, Texts{"./state:/s:ro"});
 }
 
 TEST(Compose, OrdersGroupsByTheirDependencies) {
@@ -122,7 +149,8 @@ TEST(Compose, ListsAllThatItLeavesOut) {
             "networks": {"front": {"ipv4_address": "10.1.0.2"}},
             "healthcheck": {"test": ["CMD-SHELL", "a || b"], "retries": 3},
             "volumes": [{"type": "volume", "source": "shared", "target": "/one"},
-                        {"type": "volume", "source": "more", "target": "/two"},
+                        {"type": "bind", "source": "/sys", "target": "/sys"},
+                        {"type": "bind", "source": "/run/docker.sock", "target": "/docker.sock"},
                         {"type": "bind", "source": "/home/me/shop", "target": "/three"}]},
       "b": {"image": "a", "networks": {"back": null}, "hostname": "bee",
             "volumes": [{"type": "volume", "source": "shared", "target": "/four"}]},
@@ -130,8 +158,8 @@ TEST(Compose, ListsAllThatItLeavesOut) {
   const std::string all = absl::StrJoin(converted.unsupported, "\n");
   for (const Slice part :
        {"a: cap_add", "a: a_future_key", "a: secrets", "a: ports", "a: restart",
-        "a: deploy.resources", "a: networks.ipv4_address", "/two: in memory",
-        "/three: mounted read-only", "/four: not shared", "b: hostname",
+        "a: deploy.resources", "a: networks.ipv4_address", "/sys: skipped",
+        "/three: mounted read-only", "/docker.sock: skipped", "b: hostname",
         "c: skipped", "one network"}) {
     EXPECT_TRUE(absl::StrContains(all, part)) << part << " in\n" << all;
     EXPECT_TRUE(absl::StrContains(converted.toml, part)) << part;

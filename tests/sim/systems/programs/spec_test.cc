@@ -90,7 +90,8 @@ TEST(Groups, EveryKeySurvivesACapsule) {
       command = ["a \"b\"", ""]
       user = "1:2"
       workdir = "/srv"
-      volume = "/db"
+      volumes = ["/db", "name:/a:ro"]
+      tmpfs = ["/run"]
       mounts = ["a:b:/c"]
       restart = "on-failure"
       ready = {command = "first\nsecond"}

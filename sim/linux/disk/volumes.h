@@ -1,0 +1,23 @@
+// Gives the volumes of containers their first contents, as Docker does when it
+// creates them.
+#ifndef WR_SIM_LINUX_DISK_VOLUMES_H_
+#define WR_SIM_LINUX_DISK_VOLUMES_H_
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sim/linux/host/node_files.h"
+#include "sim/world/disk/sim_disk.h"
+
+namespace wringer::sim::guest {
+
+// Copies the source of each volume that `disk` lacks, durably and in no
+// simulated time. Of several entries for one volume, the first with files
+// counts. Adds what it reads of the host to `use`. Fails if a file is
+// unreadable, or if the disk is too small. REQUIRES: the disk is not mounted.
+absl::Status FillVolumes(const std::vector<Volume>& volumes, SimDisk* disk,
+                         HostUse* use);
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_DISK_VOLUMES_H_

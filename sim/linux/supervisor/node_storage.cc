@@ -1,0 +1,85 @@
+#include "sim/linux/supervisor/node_storage.h"
+
+#include <fcntl.h>
+
+#include <algorithm>
+
+#include "engine/base/status_macros.h"
+#include "sim/linux/disk/volumes.h"
+#include "sim/linux/tracer/host_io.h"
+
+namespace wringer::sim::guest {
+
+void DiskUsers::RepeatSetupsIfEmpty(SimDisk* disk) {
+  const DurableImage image = disk->VisibleImage();
+  if (!image.files().empty() || !image.directories().empty()) return;
+  for (GuestNode* node : nodes_) node->is_set_up = false;
+}
+
+absl::StatusOr<std::shared_ptr<DataFolder>> DiskUsers::MountIn(
+    const Sandbox& sandbox, const GuestNode& node) {
+  RepeatSetupsIfEmpty(node.disk);
+  const Descriptor top = sandbox.Open(kDataFolder, O_PATH | O_DIRECTORY);
+  WR_ASSIGN_OR_RETURN(const std::shared_ptr<DataFolder> data,
+                      DataFolder::Mount(OwnDescriptorPath(top.get()) + "/.",
+                                        node.disk, node.runtime, &times_));
+  data_ = data;
+  return data;
+}
+
+absl::StatusOr<std::shared_ptr<DataFolder>> DiskUsers::MountVolumes(
+    const GuestNode& node, HostUse* use, std::vector<Descriptor>* volumes) {
+  std::shared_ptr<DataFolder> data = data_.lock();
+  if (data == nullptr) {
+    RepeatSetupsIfEmpty(node.disk);
+    std::vector<Volume> all;
+    for (const GuestNode* user : nodes_)
+      std::ranges::copy(user->container->volumes, std::back_inserter(all));
+    WR_RETURN_IF_ERROR(FillVolumes(all, node.disk, use));
+    WR_ASSIGN_OR_RETURN(volumes_, Storage::Create(MountLabel(node.host_name)));
+    WR_ASSIGN_OR_RETURN(data, DataFolder::Mount(volumes_->path(), node.disk,
+                                                node.runtime, &times_));
+    data_ = data;
+  }
+  for (const Volume& volume : node.container->volumes) {
+    WR_ASSIGN_OR_RETURN(
+        Descriptor mount,
+        volumes_->Mount(volume.on_disk.empty() ? ""
+                                               : volume.on_disk.substr(1)));
+    volumes->push_back(std::move(mount));
+  }
+  return data;
+}
+
+void DiskUsers::Release() {
+  if (data_.expired()) volumes_.reset();
+}
+
+void RootLayer::Restore(Kernel& kernel) {
+  created = kernel.sandbox().root_created();
+  const std::optional<struct stat> root = kernel.sandbox().Stat("/");
+  device = root ? root->st_dev : 0;
+  for (const auto& [inode, assigned] : times)
+    kernel.assigned_times()[{device, inode}] = assigned;
+}
+
+void RootLayer::Save(Kernel& kernel) {
+  for (const auto& [file, assigned] : kernel.assigned_times()) {
+    if (file.first == device) times[file.second] = assigned;
+  }
+}
+
+bool CreatesNamesInVolumes(const Container& container) {
+  std::vector<std::string> paths = container.tmpfs;
+  // Wringer mounts its own files in /etc.
+  paths.insert(paths.end(), {container.working_directory, "/etc/hosts"});
+  for (const BindMount& mount : container.mounts) paths.push_back(mount.target);
+  for (const Volume& volume : container.volumes) paths.push_back(volume.target);
+  return std::ranges::any_of(container.volumes, [&](const Volume& volume) {
+    return std::ranges::any_of(paths, [&](const std::string& path) {
+      return path.starts_with(volume.target + "/");
+    });
+  });
+}
+
+}  // namespace wringer::sim::guest
