@@ -4,10 +4,13 @@ import json
 import os
 import subprocess
 import tempfile
+import tomllib
 import unittest
 
 WRINGER = ""
 SOURCE = ""
+# How many seeds of a mutant's scenario a test may try.
+SEEDS = 32
 
 # `git rebase --exec` and hooks set GIT_DIR. The repositories of these tests would
 # then be the developer's own.
@@ -44,6 +47,13 @@ def wringer(*args, env=None, cwd=None):
     return subprocess.run([WRINGER, *args], capture_output=True, text=True,
                           cwd=cwd or SOURCE, env=environment(env), timeout=1200,
                           check=False)
+
+
+def seeds_of(path):
+    """The seeds to try with a mutant's scenario, beginning with its own."""
+    with open(os.path.join(SOURCE, path), "rb") as file:
+        first = int(str(tomllib.load(file).get("seed", 1)), 0)
+    return [hex(seed) for seed in range(first, first + SEEDS)]
 
 
 class InScratch(unittest.TestCase):

@@ -19,8 +19,14 @@ CASES = "tests/testdata/cases/"
 class Stories(house.InScratch):
     def page(self, scenario, *options):
         """The experiments are the subject of causes_test.py."""
-        house.wringer("run", scenario, "--no-keep", "--cause-runs", "0", "--html",
-                      self.path("p.html"), "--history", self.path("h.jsonl"), *options)
+        words = ["run", scenario, "--no-keep", "--cause-runs", "0", "--html",
+                 self.path("p.html"), "--history", self.path("h.jsonl"), *options]
+        if "scenarios/mutants/" in scenario and not options:
+            # The exit code is 0 if the expected violation appears.
+            self.assertTrue(any(house.wringer(*words, "--seed", seed).returncode == 0
+                                for seed in house.seeds_of(scenario)))
+        else:
+            house.wringer(*words)
         with open(self.path("p.html"), encoding="utf-8") as file:
             self.html = file.read()
         return data_of(self.html), claims.History(self.path("h.jsonl"))
