@@ -96,6 +96,18 @@ std::unique_ptr<FakeDisk> FakeDisk::Clone() const {
   return copy;
 }
 
+void FakeDisk::CrashAndTear() {
+  const std::uint64_t sector = device_.physical_sector;
+  for (auto& [name, inode] : live_) {
+    for (Unit& unit : inode->units) {
+      if (unit.is_size) continue;
+      unit.at -= unit.at % sector;
+      unit.bytes.assign(sector, '\xa5');
+    }
+  }
+  Crash([] { return true; });
+}
+
 void FakeDisk::Crash(const Keep& keep) {
   for (const NameUnit& unit : name_units_) {
     if (keep()) ApplyName(unit, &durable_);

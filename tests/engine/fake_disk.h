@@ -60,6 +60,9 @@ class FakeDisk : public env::FileSystem {
   bool frozen() const { return mutations_ >= freeze_at_; }
   // Power loss: unsynced units survive iff `keep` says so. Unfreezes.
   void Crash(const Keep& keep);
+  // Power loss on a device without power_safe_overwrite: all unsynced names and
+  // sizes survive, and each physical sector with an unsynced write is garbage.
+  void CrashAndTear();
   // The process ended, the machine did not: nothing is lost. Unfreezes.
   void Kill() { FreezeAt(std::numeric_limits<std::uint64_t>::max()); }
   std::size_t unsynced_units() const;

@@ -178,5 +178,16 @@ TEST(MetaCell, ReopeningMakesDurableWhatOnlyThePageCacheHeld) {
   EXPECT_EQ(Reopened(&disk), seen);
 }
 
+TEST(MetaCell, APowerLossThatTearsSectorsDuringABootLosesNothing) {
+  for (std::uint64_t point = 0; point < 6; ++point) {
+    const auto disk = WithPuts(3);
+    disk->set_device({.power_safe_overwrite = false});
+    disk->FreezeAt(disk->mutations() + point);
+    MetaCell::Open(disk.get(), kPath).IgnoreError();
+    disk->CrashAndTear();
+    EXPECT_EQ(Reopened(disk.get()), Contents(3)) << point;
+  }
+}
+
 }  // namespace
 }  // namespace wringer::log_store

@@ -187,6 +187,33 @@ TEST(Faults, DamageInTheLogIsSurvivedOrRefusedNeverServed) {
   EXPECT_GT(refused, 0u);
 }
 
+TEST(Faults, ACorruptEntryBelowTheCheckpointCostsNoLaterOne) {
+  TestClusterOptions options = Small("raft", 1, 1);
+  options.link = {};
+  options.adjust = [small = options.adjust](ReplicaOptions* node) {
+    small(node);
+    node->replication.raft.keep_entries = 1000;
+  };
+  TestCluster cluster(options);
+  cluster.BootAll();
+  cluster.Put("k", "the first value");
+  for (int i = 0; i < 50; ++i) cluster.Put("k", std::to_string(i));
+  cluster.Run(5 * kSecond);
+  cluster.PowerLoss(NodeId{1});
+  sim::SimDisk& disk = cluster.disk(NodeId{1});
+  int flipped = 0;
+  for (const std::string& file : disk.VisibleImage().Files()) {
+    const std::size_t at = disk.VisibleImage().Read(file)->find("the first");
+    if (at == std::string::npos || file.find("/log") == std::string::npos)
+      continue;
+    disk.FlipBits(file, at, 1, {});
+    ++flipped;
+  }
+  ASSERT_EQ(flipped, 1);
+  cluster.Boot(NodeId{1});
+  EXPECT_EQ(cluster.Get("k").reply.value, "49");
+}
+
 // Such an engine also refuses some reads. Else the leader would go on to refuse
 // them, and no other node would take over.
 TEST(Faults, ALeaderWhoseEngineHasStoppedHalts) {

@@ -37,7 +37,8 @@ class QuorumPaper : public ::testing::Test {
     options.quorum.hint_replay = kHintReplay;
     model_ = *NewReplicator(options);
     Start start;
-    start.incarnation = Incarnation{1};
+    start.incarnation = Incarnation{life_};
+    start.entropy = life_;
     start.log.blank = blank_;
     Ready ready = Give(start);
     if (ready.meta) Give(Durable{.log = {}, .meta = ready.meta->version});
@@ -133,6 +134,7 @@ class QuorumPaper : public ::testing::Test {
   static constexpr Nanos kHintReplay = kSecond / 10;
   std::unique_ptr<Replicator> model_;
   Nanos now_ = kSecond;
+  std::uint32_t life_ = 1;
   bool blank_ = false;  // n1 boots with an empty disk
 };
 
@@ -162,6 +164,34 @@ TEST_F(QuorumPaper, ARepeatedRequestOfARebuildStartsNoSecondScan) {
       Give(StoreScanDone{.op = scans[0].op, .items = {}, .ok = false});
   EXPECT_TRUE(failed.sends.empty());
   EXPECT_EQ(Hear(2, request).store_scans.size(), 1u);
+}
+
+TEST_F(QuorumPaper, AnAnswerToAnEarlierLifeDoesNotCount) {
+  std::vector<ReadRequest> requests;
+  for (life_ = 1; life_ <= 2; ++life_) {
+    Boot(VersionScheme::kAbd, RepairRule::kNone);
+    const Ready asked = Ask(wire::OpKind::kGet, wire::ReadLevelKind::kQuorum);
+    requests.push_back(Said<ReadRequest>(asked).at(0).second);
+    Give(StoreReadDone{asked.store_reads.at(0).op, Value(1)});
+  }
+  EXPECT_TRUE(Hear(2, ReadReply{requests[0].id, Value(1)}).replies.empty());
+  EXPECT_FALSE(Hear(2, ReadReply{requests[1].id, Value(1)}).replies.empty());
+}
+
+// With R = 2, a write that only n1 and n3 held was visible to every read, even
+// if it never reached W = 3 copies.
+TEST_F(QuorumPaper, ARebuildDoesNotSkipTheOtherCopyOfAVisibleWrite) {
+  blank_ = true;
+  ReplicationOptions options;
+  options.quorum.w = 3;
+  const Ready booted = Boot(VersionScheme::kAbd, RepairRule::kNone, options);
+  const Timer timer{booted.timers.back().id};
+  AnswerRebuild(booted, {2});
+  for (int round = 0; round < 3; ++round) {
+    now_ += 100 * options.quorum.request_timeout;
+    AnswerRebuild(Give(timer), {2});
+  }
+  EXPECT_TRUE(Hear(2, ReadRequest{1, "k"}).store_reads.empty());
 }
 
 TEST_F(QuorumPaper, ARebuildReadsAgainAfterAllNodesHaveAnswered) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/replication/factory.h"
+#include "engine/replication/primary_backup/messages.h"
 #include "engine/replication/raft/membership.h"
 #include "engine/replication/raft/messages.h"
 
@@ -281,6 +282,162 @@ TEST_F(Rejoin, ABackupReportsThatItLostTheEndOfItsLog) {
     start.log.end_lost = lost;
     Give(std::move(start));
     EXPECT_EQ(model_->status().forgot, lost);
+  }
+}
+
+// The term of a corrupt entry is unknown, and may be that of the last leader.
+TEST_F(RaftRejoin, ANodeWhoseLastEntryIsCorruptDoesNotVoteForAnOlderLog) {
+  Create("raft");
+  Start start;
+  start.incarnation = Incarnation{1};
+  Give(start);
+  std::string bytes;
+  raft::Encode({Term{2}, raft::Append{}}, &bytes);
+  Give(Receive{NodeId{2}, bytes});
+  Create("raft");
+  start.incarnation = Incarnation{2};
+  start.meta = meta_;
+  start.log.entries = {{Term{1}, LogIndex{1}, EntryKind::kNoop, {}},
+                       {Term{1}, LogIndex{2}, EntryKind::kNoop, {}}};
+  start.log.damaged = {LogIndex{2}};
+  Give(start);
+  Durably({Term{1}, LogIndex{1}}, meta_.version);
+  const auto grants = [&](Term term, LogPosition last) {
+    bytes.clear();
+    raft::Encode({term, raft::VoteRequest{.last = last}}, &bytes);
+    raft::Message answer;
+    EXPECT_TRUE(
+        raft::Decode(Give(Receive{NodeId{3}, bytes}).sends.at(0).body, &answer)
+            .ok());
+    return std::get<raft::VoteReply>(answer.body).granted;
+  };
+  EXPECT_FALSE(grants(Term{3}, {Term{1}, LogIndex{5}}));
+  EXPECT_TRUE(grants(Term{4}, {Term{2}, LogIndex{2}}));
+}
+
+// The leader has an entry of term 2 where this node has executed one of term 1.
+TEST_F(RaftRejoin, ANodeHaltsIfTheLeaderContradictsItsCheckpoint) {
+  Create("raft");
+  Start start;
+  start.incarnation = Incarnation{2};
+  start.log.base = start.applied = {Term{1}, LogIndex{50}};
+  Give(start);
+  std::string bytes;
+  raft::Encode({Term{3}, raft::Append{{Term{2}, LogIndex{10}}, {}, 0, {}}},
+               &bytes);
+  Give(Receive{NodeId{2}, bytes});
+  EXPECT_EQ(model_->status().role, Role::kStarting);
+}
+
+// n2 is the primary of epoch 2.
+class BackupRejoin : public Rejoin {
+ protected:
+  using Body = primary_backup::Message::Body;
+  static constexpr LogPosition kFirst{Term{1}, LogIndex{1}};
+  static constexpr LogPosition kFifth{Term{1}, LogIndex{5}};
+  static constexpr LogPosition kOfEpoch{Term{2}, LogIndex{2}};
+
+  static LogEntry Noop(LogPosition at) {
+    return {at.term, at.index, EntryKind::kNoop, {}};
+  }
+  // The log has one entry.
+  void Boot(LogPosition applied) {
+    Create("primary_backup");
+    Start start;
+    start.incarnation = Incarnation{2};
+    start.log.entries = {Noop(kFirst)};
+    start.applied = applied;
+    Give(std::move(start));
+  }
+  void BootWiped() {
+    Create("primary_backup");
+    Start start;
+    start.incarnation = Incarnation{1};
+    start.log.blank = true;
+    Give(std::move(start));
+  }
+  void Appoint(NodeId primary, LogPosition primary_log = {}) {
+    const std::vector<NodeId> all = {NodeId{1}, NodeId{2}, NodeId{3}};
+    Give(ConfigChanged{.view = {Epoch{2}, primary, all, all, {}, primary_log}});
+  }
+  Ready Hear(Body body) {
+    std::string bytes;
+    primary_backup::Encode({Term{2}, std::move(body)}, &bytes);
+    return Give(Receive{NodeId{2}, bytes});
+  }
+  // Gets and stores the entry `at`; the primary has executed the first one.
+  Ready Store(LogPosition prev, LogPosition at) {
+    Ready ready =
+        Hear(primary_backup::Append{prev, kFirst.index, 0, {Noop(at)}});
+    Durably(model_->status().last, meta_.version);
+    return ready;
+  }
+  Ready Snapshot(LogPosition at) {
+    return Hear(primary_backup::SnapshotChunk{at, 0, true, false, "state"});
+  }
+  static bool AsksForSnapshot(const Ready& ready) {
+    primary_backup::Message message;
+    if (ready.sends.empty()) return false;
+    EXPECT_TRUE(primary_backup::Decode(ready.sends[0].body, &message).ok());
+    const auto* reject = std::get_if<primary_backup::Reject>(&message.body);
+    return reject != nullptr && reject->needs_snapshot;
+  }
+};
+
+TEST_F(BackupRejoin, ANodeDoesNotLeadWithoutTheLogThatItWasAppointedFor) {
+  for (const LogPosition reported : {kFirst, kFifth}) {
+    Boot(kFirst);
+    Appoint(NodeId{1}, reported);
+    EXPECT_EQ(model_->status().role == Role::kLeader, reported == kFirst);
+  }
+}
+
+// Its primary may have been replaced.
+TEST_F(BackupRejoin, AWipedBackupIsNotRebuiltBeforeItKnowsTheEpoch) {
+  BootWiped();
+  Store({}, kFirst);
+  Store(kFirst, kOfEpoch);
+  EXPECT_TRUE(model_->status().forgot);
+  Appoint(NodeId{2});
+  Store(kFirst, kOfEpoch);
+  EXPECT_FALSE(model_->status().forgot);
+}
+
+// A restarted primary does not know which of its older entries are safe.
+TEST_F(BackupRejoin, AWipedBackupNeedsAnEntryOfTheEpoch) {
+  BootWiped();
+  Appoint(NodeId{2});
+  Store({}, kFirst);
+  EXPECT_TRUE(model_->status().forgot);
+  Store(kFirst, kOfEpoch);
+  EXPECT_FALSE(model_->status().forgot);
+}
+
+TEST_F(BackupRejoin, AStateBeyondTheLogMustAgreeWithThePrimary) {
+  Boot(/*applied=*/kFifth);
+  const Ready ready = Store(kFirst, kOfEpoch);
+  EXPECT_TRUE(ready.append.empty());
+  EXPECT_TRUE(AsksForSnapshot(ready));
+}
+
+TEST_F(BackupRejoin, ALogThatEndsBelowTheStateTakesAnOldSnapshot) {
+  Boot(/*applied=*/kFifth);
+  EXPECT_TRUE(Snapshot(kFifth).sends.empty()) << "it does not claim to have it";
+}
+
+TEST_F(BackupRejoin, AfterARefusedSnapshotItAsksForAnother) {
+  Boot(kFirst);
+  Snapshot(kFifth);
+  EXPECT_TRUE(AsksForSnapshot(Give(SnapshotInstalled{kFifth, /*ok=*/false})));
+}
+
+// The snapshot may end before the checkpoint, if the log has diverged.
+TEST_F(BackupRejoin, ACheckpointDropsNothingWhileASnapshotIsInstalled) {
+  for (const bool installs : {false, true}) {
+    Boot(kFirst);
+    if (installs) Snapshot(kFifth);
+    const Ready ready = Give(Checkpointed{kFirst, kFirst.index});
+    EXPECT_EQ(ready.drop_prefix.has_value(), !installs);
   }
 }
 

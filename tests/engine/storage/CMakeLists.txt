@@ -14,7 +14,7 @@ wringer_test(
        sim_disk tests_fake_disk)
 wringer_test(
   engine_storage_crash_test
-  SOURCES crash_test.cc lost_write_test.cc misread_test.cc
+  SOURCES crash_test.cc lost_write_test.cc misread_test.cc torn_sector_test.cc
   DEPS engine_storage sim_core sim_disk tests_fake_disk
   LABEL property)
 # Reads the memory of the process, so it needs a binary of its own.

@@ -504,6 +504,37 @@ TEST(BtreeEngine, OneFailedReadDoesNotHideTheNewestHead) {
   }
 }
 
+// Only one slot has the newest head, so the boot must not write that one again.
+TEST(BtreeEngine, APowerLossThatTearsSectorsDuringABootKeepsTheNewestHead) {
+  EngineOptions options = Tiny();
+  options.journal = false;  // a journal would hide the old head
+  FakeDisk before;
+  before.set_device({.power_safe_overwrite = false});
+  std::string old_head;
+  {
+    EngineBoot boot(&before, options);
+    for (std::uint64_t seq = 1; seq <= 2; ++seq) {
+      old_head = before.Contents(kFile).substr(0, 4096);
+      ASSERT_TRUE(
+          boot.Put("k", std::to_string(seq), seq, Durability::kMemory).ok());
+      MakeCheckpoint(boot);
+    }
+  }
+  for (const std::size_t slot : {0u, 4096u}) {
+    for (std::uint64_t point = 0; point < 8; ++point) {
+      const auto disk = before.Clone();
+      disk->SetContents(kFile,
+                        before.Contents(kFile).replace(slot, 4096, old_head));
+      disk->FreezeAt(disk->mutations() + point);
+      EngineBoot{disk.get(), options};
+      disk->CrashAndTear();
+      EngineBoot boot(disk.get(), options);
+      ASSERT_TRUE(boot.opened()) << point << ": " << boot.status();
+      EXPECT_EQ(boot.Get("k"), "2") << slot << " " << point;
+    }
+  }
+}
+
 TEST(BtreeEngine, AFullDiskStopsACheckpointUntilSpaceIsFreed) {
   FakeDisk disk;
   Model model = Fill(&disk);

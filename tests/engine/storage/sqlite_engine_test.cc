@@ -556,5 +556,50 @@ TEST(SqliteEngine, DamageOfTheLogIsReportedAfterAPowerLoss) {
   EXPECT_TRUE(absl::IsDataLoss(again.status())) << again.status();
 }
 
+TEST(SqliteEngine, AFrameThatFoundNoSpaceIsNotSealed) {
+  const EngineOptions options = OptionsFor(JournalMode::kWal);
+  for (std::uint64_t room = 0; room < 3000; room += 500) {
+    FakeDisk disk;
+    {
+      EngineBoot boot(&disk, options);
+      ASSERT_TRUE(boot.Put("k", "old", 1, Durability::kBuffered).ok());
+      disk.set_capacity(~std::uint64_t{0} - disk.FreeBytes() + room);
+      boot.Put("k", std::string(30'000, 'n'), 2).IgnoreError();
+      disk.set_capacity(~std::uint64_t{0});
+      boot.Do([](StorageEngine& e) { e.Checkpoint().IgnoreError(); });
+    }
+    EngineBoot again(&disk, options);
+    ASSERT_TRUE(again.opened()) << room << ": " << again.status();
+  }
+}
+
+// SQLite's own checksum covers only every 200th byte of a page in the journal.
+TEST(SqliteEngine, ACorruptPageOfTheJournalIsNotRolledBack) {
+  const EngineOptions options = OptionsFor(JournalMode::kDelete);
+  const std::string old(100, 'o');
+  const std::string path = "/n1/data/sqlite.db-journal";
+  int reported = 0;
+  for (std::uint64_t point = 0; point < 40; ++point) {
+    FakeDisk disk;
+    {
+      EngineBoot boot(&disk, options);
+      ASSERT_TRUE(boot.Put("k", old, 1).ok());
+      disk.FreezeAt(disk.mutations() + point);
+      boot.Put("k", "new", 2).IgnoreError();
+    }
+    disk.Kill();
+    if (!disk.Stat(path).ok()) continue;
+    const std::size_t at = disk.Contents(path).find(old);
+    if (at == std::string::npos) continue;
+    disk.FlipBit(path, at + 1);
+    EngineBoot again(&disk, options);
+    reported += absl::IsDataLoss(again.status());
+    if (!again.opened()) continue;
+    const auto value = again.Get("k");
+    EXPECT_TRUE(value == old || value == "new") << point;
+  }
+  EXPECT_GT(reported, 0);
+}
+
 }  // namespace
 }  // namespace wringer::storage

@@ -218,5 +218,23 @@ TEST(WalCrashSweep, NoticesAMissingDirectorySync) {
   EXPECT_TRUE(lost);
 }
 
+// The last record ends inside a sector, as after a torn write. A boot must
+// neither write that record again nor put a seal behind it.
+TEST(WalTornSectors, APowerLossDuringABootLosesNoRecord) {
+  FakeDisk before;
+  WalBoot(&before).Put("acknowledged");
+  before.set_device({.power_safe_overwrite = false});
+  for (std::uint64_t point = 0;; ++point) {
+    const auto disk = before.Clone();
+    disk->FreezeAt(disk->mutations() + point);
+    WalBoot{disk.get()};
+    if (!disk->frozen()) break;
+    disk->CrashAndTear();
+    EXPECT_EQ(WalBoot(disk.get()).sink().records,
+              std::vector<std::string>{"acknowledged"})
+        << point;
+  }
+}
+
 }  // namespace
 }  // namespace wringer::wal
