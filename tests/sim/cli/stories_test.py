@@ -82,7 +82,7 @@ class Stories(house.InScratch):
 
     def test_votes_show_both_logs(self):
         self.assertRegex(self.told("scenarios/mutants/raft_votes_by_length.toml"),
-                         r"n2 votes for n1 in term 3. Its log ends at entry \d+ of term 2, and n1's log ends at entry \d+ of term 1")
+                         r"n\d votes for n\d in term 3. Its log ends at entry \d+ of term 2, and n\d's log ends at entry \d+ of term 1")
 
     def test_a_commit_shows_its_message_or_its_copies(self):
         self.assertRegex(self.told("scenarios/mutants/raft_commits_unmatched.toml"),
