@@ -101,6 +101,8 @@ Client::Client(const ClientOptions& options, env::Env* env,
 void Client::Start() {
   env_->bus->SetReceiver(this);
   if (options_.sessions) {
+    awaits_demand_ = options_.session_on_demand && queued_.empty();
+    if (awaits_demand_) return;
     OpenSession(/*pause=*/0);
     return LaunchEarlyReads();
   }
@@ -181,6 +183,7 @@ void Client::Requeue(Requests::iterator it) {
 
 void Client::Submit(Operation operation) {
   WR_CHECK(operation.kind != OpKind::kRegisterSession);
+  if (std::exchange(awaits_demand_, false)) OpenSession(/*pause=*/0);
   const Nanos called =
       operation.called != 0 ? operation.called : env_->clock->Monotonic();
   Queued next{.operation = std::move(operation), .called = called};

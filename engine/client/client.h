@@ -196,6 +196,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   ClientId client_;
   std::uint32_t generation_ = 0;  // number of client ids used so far
   bool registered_ = false;
+  bool awaits_demand_ = false;  // see ClientOptions::session_on_demand
   RequestSeq next_seq_{1};
   wire::SessionToken own_token_;
   wire::SessionToken& token_;  // own_token_, or one of options_.shared_tokens

@@ -41,6 +41,9 @@ struct ClientOptions {
   // Whether the model keeps sessions. If not, a write that may have been
   // executed is not sent again.
   bool sessions = true;
+  // If true, the session is opened for the first operation instead of at the
+  // start. A short-lived client of many groups then loads only those it uses.
+  bool session_on_demand = false;
   // If true, reads that any replica may answer do not wait for the session. So
   // they work even if no majority is reachable to open a session. This needs a
   // `read_routing` other than kLeader.

@@ -518,6 +518,7 @@ SimClient& Cluster::NewProbeClient(std::uint32_t attempt, bool strong,
   };
   rotate(client.nodes);
   for (client::GroupNodes& group : options.groups) rotate(group.nodes);
+  client.session_on_demand = sharded();
   client.max_attempts = kPatientAttempts;
   client.attempt_timeout = kProbeAttempt;
   // Allow enough time to look for the leader on every replica.
