@@ -212,10 +212,12 @@ void TxnClient::OnStep(std::uint64_t id, Run& run, GroupId group,
     Forget(forgetful, run.coordinator->txn());
   }
   if (run.done) Conclude(id, run);
-  // Only the session is gone, so the groups can say how they voted. A silent
-  // group is left to the leaders, which end abandoned transactions.
-  if (run.coordinator->outcome() == Coordinator::Outcome::kUnknown &&
-      run.result.reason == wire::Outcome::kSessionUnknown) {
+  // A group that has refused the part can say how it voted on an earlier
+  // attempt. A silent group is left to the leaders, which end abandoned
+  // transactions.
+  const bool refused = run.result.reason == Outcome::kSessionUnknown ||
+                       run.result.reason == Outcome::kUnsupported;
+  if (run.coordinator->outcome() == Coordinator::Outcome::kUnknown && refused) {
     *run.coordinator = Coordinator::Ending(
         run.coordinator->txn(), run.coordinator->groups(), /*committed=*/false);
     return Ask(id, run);

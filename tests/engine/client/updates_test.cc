@@ -404,6 +404,19 @@ TEST_F(UpdatesTest, TheClientReleasesTheLocksAfterLosingItsSession) {
   }
 }
 
+// A group of an older format refuses the part. That proves nothing about an
+// earlier attempt without a response.
+TEST_F(UpdatesTest, TheClientReleasesTheLocksIfAPartIsUnsupported) {
+  Execute({.expects = {}, .ops = {Put("a", "new"), Put("z", "new")}});
+  updates_->Takes(groups_.Execute(groups_.Take()));
+  Completion unknown = Groups::Unknown(groups_.Take());
+  unknown.reason = Outcome::kUnsupported;
+  updates_->Takes(unknown);
+  Work();
+  EXPECT_TRUE(groups_.at[kLow].participant.locks().empty());
+  EXPECT_EQ(groups_.Value("a"), "none");
+}
+
 TEST_F(UpdatesTest, FollowsAShardThatMoves) {
   Execute({.expects = {}, .ops = {Put("a", "1"), Put("z", "1")}});
   groups_.table.Assign("z", GroupId{4}, ShardEpoch{1});
