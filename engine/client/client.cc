@@ -608,7 +608,9 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
                            env_->clock->Monotonic(), &request.search);
   // Without sessions, a write that may have been executed is not sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
-  if (outcome == Outcome::kNotLeader && !HasAttemptsLeft(request) &&
+  const bool cannot_serve =
+      outcome == Outcome::kNotLeader || outcome == Outcome::kUnavailable;
+  if (cannot_serve && !HasAttemptsLeft(request) &&
       router_.AnyNodeAnswers(request.operation)) {
     router_.OnReadFailed(from, env_->clock->Monotonic());
   }

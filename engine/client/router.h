@@ -42,8 +42,8 @@ class Router {
   Search BeginSearch(const Operation& operation, NodeId first) const;
   void OnGaveUp(const Operation& operation, const Search& search);
   // A read that any node may answer has failed, because `node` refused its last
-  // attempt. The node may have left the group, so it is avoided for a while.
-  // Otherwise a client without retries would fail there for ever.
+  // attempt. The node may have halted or left the group, so it is avoided for a
+  // while. Otherwise a client without retries would fail there for ever.
   void OnReadFailed(NodeId node, Nanos now) { Shun(node, now); }
   // Returns the node for the next attempt, after `failed` refused or did not
   // answer. `hint` is the node that `failed` named as leader; 0 if none.

@@ -660,7 +660,10 @@ TEST_F(ClientTest, LocalReadsWithoutRetriesLeaveAHomeThatRefuses) {
   EXPECT_EQ(second.to, NodeId{3});
   Answer(second);
   node_.Run([&] { node_.env()->fibers->Sleep(options_.shun_min); });
-  EXPECT_EQ(read(3).to, NodeId{2});
+  const Sent third = read(3);
+  EXPECT_EQ(third.to, NodeId{2});
+  Answer(third, Outcome::kUnavailable);  // it has halted
+  EXPECT_EQ(read(4).to, NodeId{3});
 }
 
 TEST_F(ClientTest, LocalReadsNeedNoSession) {
