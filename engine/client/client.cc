@@ -497,7 +497,6 @@ void Client::OnTimer(std::uint64_t cookie) {
     return Attempt(next->first, next->second);
   }
   // The attempt stays open: it may still be executed.
-  request.timed_out = request.target;
   router_.OnSilence(request.target, request.sent, env_->clock->Monotonic());
   if (options_.overload_protection) {
     budget_.OnTimeout(ServiceAt(request.target, request.operation),
@@ -614,11 +613,8 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
       router_.AnyNodeAnswers(request.operation)) {
     router_.OnReadFailed(from, env_->clock->Monotonic());
   }
-  // A lost message must cost only one attempt.
-  if (next == reply.hint && next != from &&
-      next == std::exchange(request.timed_out, kNoNode)) {
-    ++request.detours;
-  }
+  // The search follows each hint only once, so the attempts stay limited.
+  if (outcome == Outcome::kNotLeader && next == reply.hint) ++request.followed;
   const bool prompt = !overloaded && next == reply.hint &&
                       ++request.redirects <= options_.prompt_redirects;
   Retry(it, next, prompt);
@@ -669,7 +665,7 @@ bool Client::MaySendAgain(const Pending& request) const {
 
 bool Client::HasAttemptsLeft(const Pending& request) const {
   const std::uint32_t free =
-      request.locked + request.other_boot + request.detours + request.repeats;
+      request.locked + request.other_boot + request.followed + request.repeats;
   return request.attempts + request.withheld - free < options_.max_attempts;
 }
 

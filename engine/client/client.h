@@ -96,11 +96,9 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
     std::uint32_t other_boot = 0;  // attempts that were refused with kOtherBoot
     NodeId target;                 // node of the latest attempt
     Nanos sent = 0;                // its time
-    NodeId timed_out;              // node of the latest attempt that timed out
-    // Attempts at another node after a timeout, which led back to `timed_out`.
-    std::uint32_t detours = 0;
-    std::uint32_t repeats = 0;  // attempts before a timeout (rule 8)
-    bool repeat_due = false;    // the timer is set for such an attempt
+    std::uint32_t followed = 0;  // attempts that followed a hint to the leader
+    std::uint32_t repeats = 0;   // attempts before a timeout (rule 8)
+    bool repeat_due = false;     // the timer is set for such an attempt
     Router::Search search;
     // Attempts that may have been executed or may still be.
     absl::InlinedVector<std::uint32_t, 4> open;

@@ -67,8 +67,7 @@ struct ClientOptions {
 
   Nanos attempt_timeout = 300 * kMillisecond;
   Nanos deadline = 3 * kSecond;  // of an operation, including all its attempts
-  // Waits for a lock do not count, nor does asking another node after a
-  // timeout, if it names the same leader.
+  // Waits for a lock and redirects to the leader do not count.
   std::uint32_t max_attempts = 100;
   // The pause before the n-th retry is random in [b / 4, b], where b =
   // min(backoff_max, backoff_min << (n - 1)). There is no pause after a

@@ -302,7 +302,7 @@ const Table& WorkloadTable() {
        Value<Count32, &S::retries>(
            "retries",
            "max retries with the same request ID, not counting early resends "
-           "and redirects back to the same leader")
+           "and redirects")
            .Between(0, 1'000),
        Value<DurationRangeCodec, &S::backoff>("backoff",
                                               "delay before a retry"),

@@ -245,10 +245,10 @@ TEST_F(ClientTest, TwoStaleNodesDoNotTrapAClientThatNeverRetries) {
   Submit(2);
   ASSERT_EQ(sent_.front().to, follower);
   Answer(Take(), Outcome::kNotLeader, deposed);
-  Submit(3);
+  ASSERT_EQ(sent_.size(), 1u) << "a redirect costs no attempt";
   ASSERT_EQ(sent_.front().to, deposed);
   Answer(Take(), Outcome::kUnavailable);
-  Submit(4);
+  Submit(3);
   EXPECT_EQ(sent_.front().to, NodeId(follower.value() % 3 + 1));
 }
 
