@@ -175,9 +175,11 @@ const Table& PrimaryBackupTable() {
            "failover_timeout",
            "time without a heartbeat before a failover starts")
            .AtLeast(1),
-       Value<DurationCodec, &S::lease>("lease",
-                                       "duration of the lease that the config "
-                                       "service grants for lease reads")
+       Value<DurationCodec, &S::lease>(
+           "lease",
+           "duration of the lease that the config "
+           "service grants for lease reads; an isolated asynchronous primary "
+           "with fenced failover accepts writes for this long")
            .AtLeast(1),
        Value<ShareCodec, &S::drift_bound>(
            "drift_bound",

@@ -94,7 +94,9 @@ bool ConfigLink::OnReply(NodeId from, Slice body) {
   }
   const Nanos lease_until = reply.lease ? LeaseUntil(*reply.lease) : 0;
   const bool news = !view_.has_value() || reply.view != *view_;
-  if (!news && lease_until == 0) return true;
+  // A primary needs every confirmation (rule 9 in primary_backup.h).
+  const bool leads = replicator_->status().role == replication::Role::kLeader;
+  if (!news && lease_until == 0 && !leads) return true;
   view_ = reply.view;
   host_->Step(replication::ConfigChanged{.view = std::move(reply.view),
                                          .lease_until = lease_until});

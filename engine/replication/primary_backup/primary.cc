@@ -21,6 +21,8 @@ using wire::WriteLevelKind;
 namespace {
 
 constexpr std::size_t kMaxBatchEntries = 1024;
+// Shipping::unanswered counts no further.
+constexpr Nanos kMaxSilentBeats = 64;
 
 }  // namespace
 
@@ -38,12 +40,31 @@ void PrimaryBackup::OnSubmit(const Submit& submit, Ready& ready) {
     Refuse(submit.ticket, wire::Outcome::kUnsupported, ready);
     return;
   }
+  if (MayHaveBeenReplaced()) {
+    Refuse(submit.ticket, wire::Outcome::kNotLeader, ready);
+    return;
+  }
   AppendEntry(EntryKind::kCommand, submit.payload, ready);
   writes_.push_back({submit.ticket, log_.last(), asked, now_.monotonic});
   if (writes_.size() == 1 && pb_.degrade != DegradeRule::kBlock) {
     Arm(kDegrade, pb_.degrade_after, ready);
   }
   ShipAll(ready);
+}
+
+// Only an in-sync backup can become primary. So while they all answer, an
+// outage of the config service does not stop writes.
+bool PrimaryBackup::MayHaveBeenReplaced() const {
+  if (pb_.ack != AckRule::kAsync || pb_.failover != FailoverRule::kFenced ||
+      now_.monotonic < confirmed_at_ + pb_.lease) {
+    return false;
+  }
+  // The latest heartbeat may have been sent just now.
+  const Nanos beats =
+      std::clamp<Nanos>(pb_.lease / pb_.heartbeat, 2, kMaxSilentBeats);
+  return absl::c_any_of(progress_, [&](const auto& one) {
+    return InSync(one.first) && one.second.unanswered >= beats;
+  });
 }
 
 void PrimaryBackup::AppendEntry(EntryKind kind, SharedBytes payload,

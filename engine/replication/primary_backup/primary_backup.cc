@@ -395,6 +395,7 @@ void PrimaryBackup::OnConfig(const ConfigChanged& change, Ready& ready) {
                              : Contains(change.view.in_sync, options_.self);
   if (holds && (leads() || chained()) && change.view.epoch == view_.epoch) {
     lease_until_ = std::max(lease_until_, change.lease_until);
+    confirmed_at_ = now_.monotonic;
   }
 }
 

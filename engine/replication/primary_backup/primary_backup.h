@@ -28,6 +28,9 @@
 //  8. A lease read relies on the config service, which appoints no other
 //     primary before the lease has expired. The lease is checked again after
 //     reading.
+//  9. An asynchronous primary with kFenced refuses writes once neither the
+//     config service nor all in-sync backups have answered it for the duration
+//     of a lease. It may have been replaced, and the writes would then be lost.
 //
 // The primary sends entries to each backup, or lets the in-sync backups forward
 // them (relay.cc). One form of forwarding is chain replication: the last backup
@@ -190,6 +193,7 @@ class PrimaryBackup : public Replicator {
   // still wait for the level it asked for.
   bool DeliveredLevel(const PendingWrite& write, wire::WriteLevel* out) const;
   void ReleaseWrites(Ready& ready);
+  bool MayHaveBeenReplaced() const;  // rule 9
   LogIndex Unpaused(LogIndex acked) const;
   void MaybeAdmit(Ready& ready);
   void MaybePauseForJoin(Ready& ready);
@@ -336,6 +340,7 @@ class PrimaryBackup : public Replicator {
   // No other primary is appointed before this time, on the node's monotonic
   // clock.
   Nanos lease_until_ = 0;
+  Nanos confirmed_at_ = 0;  // when the config service last named this primary
   // An in-sync set that was proposed and not granted yet. The config service
   // may use the old or the new set, so a write must satisfy the ack rule in
   // both (like Kafka's "maximal ISR").
