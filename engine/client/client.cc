@@ -8,6 +8,7 @@
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
+#include "engine/txn/lock_request.h"
 #include "engine/txn/step.h"
 
 namespace wringer::client {
@@ -30,6 +31,9 @@ constexpr Nanos kUnlockPause = 1 * kMillisecond;
 // Each retry is a log entry. So for each such number of requests that wait for
 // locks, the pause may grow by another backoff_max.
 constexpr Nanos kFewWaiting = 4;
+// A request for locks normally waits at the leader. If it was refused at once,
+// the next attempt follows after this time.
+constexpr Nanos kMinQueueAttempt = 10 * kMillisecond;
 // A step of a transaction is repeated after this many usual latencies, and
 // after twice as long each further time.
 constexpr Nanos kRepeatAfterLatencies = 4;
@@ -209,16 +213,19 @@ bool Client::MayLaunch(const Operation& operation) const {
 // more requests would wait.
 bool Client::MayOvertake(const Operation& operation) const {
   if (!registered_) return false;
-  const bool may_hold_locks =
-      operation.kind == OpKind::kTxn || operation.kind == OpKind::kQuery;
+  const bool may_hold_locks = operation.urgent ||
+                              operation.kind == OpKind::kTxn ||
+                              operation.kind == OpKind::kQuery;
   const std::size_t waiting = may_hold_locks ? LockWaiters() : 0;
   return waiting > 0 &&
          pending_.size() - waiting <= options_.max_outstanding / 2;
 }
 
 std::size_t Client::LockWaiters() const {
-  return static_cast<std::size_t>(absl::c_count_if(
-      pending_, [](const auto& one) { return one.second.locked > 0; }));
+  return static_cast<std::size_t>(
+      absl::c_count_if(pending_, [](const auto& one) {
+        return one.second.locked > 0 || one.second.operation.queues;
+      }));
 }
 
 void Client::LaunchQueued() {
@@ -392,7 +399,8 @@ void Client::Transmit(RequestSeq seq, Pending& request, Nanos wait) {
   // If the request will not be sent again, the client waits to the end.
   const bool last = !MaySendAgain(request) && HasAttemptsLeft(request);
   const Nanos timeout = std::max<Nanos>(1, last ? Left(request) : wait);
-  const bool timed = options_.overload_protection && MayBeShed(operation);
+  const bool timed = operation.queues ||
+                     (options_.overload_protection && MayBeShed(operation));
   std::string frame = env_->bus->AcquireBuffer();
   wire::EncodeFrame({.kind = wire::FrameKind::kClientRequest,
                      .cluster = options_.cluster,
@@ -402,6 +410,7 @@ void Client::Transmit(RequestSeq seq, Pending& request, Nanos wait) {
                     body_, &frame);
   env_->bus->Send(request.target, std::move(frame));
   const Nanos overdue =
+      (operation.queues ? txn::LockWait(timeout) : 0) +
       Doubled(std::max(kMinRepeatAfter, kRepeatAfterLatencies * write_latency_),
               request.repeats, wait);
   const bool repeats = (operation.kind == OpKind::kTxn || operation.urgent) &&
@@ -642,6 +651,14 @@ void Client::AwaitUnlock(Requests::iterator it) {
   if (request.operation.kind == wire::OpKind::kQuery &&
       request.locked == kQueryWaits) {
     return GiveUp(it);
+  }
+  if (request.operation.queues) {
+    if (Left(request) < options_.deadline / 2) return GiveUp(it);
+    ++request.locked;
+    request.waiting = true;
+    const Nanos waited = env_->clock->Monotonic() - request.sent;
+    return Rearm(it->first, request,
+                 std::max<Nanos>(0, kMinQueueAttempt - waited));
   }
   const Nanos crowd = 1 + Nanos(LockWaiters()) / kFewWaiting;
   const Nanos bound =

@@ -27,6 +27,8 @@
 //     much longer than usual, because its keys stay locked while it waits. So
 //     is an Operation::urgent. This attempt does not count toward max_attempts,
 //     and the timeout runs on.
+//  9. A request for locks waits for at most half of its deadline. Otherwise an
+//     overloaded key would go only to transactions without time to commit.
 //
 // The client opens a session before the first operation, and again, with a new
 // client id, when the cluster does not know the session any more. Sequence

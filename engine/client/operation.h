@@ -37,6 +37,8 @@ struct Operation {
   // within one timeout (rule 8 in client.h), so it and its answer should be
   // small.
   bool urgent = false;
+  // True if the leader may let it wait for locks (engine/txn/lock_request.h).
+  bool queues = false;
   std::optional<std::int64_t> time{};  // see wire::Command
   // The number of attempts that went to groups that did not own the key.
   std::uint32_t refused_attempts = 0;

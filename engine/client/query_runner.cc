@@ -145,6 +145,8 @@ void QueryRunner::GoOn() {
       operation.node = question.node;
       operation.read_level = {ReadLevelKind::kLocal, 0};
     }
+    // Writers wait for this page, so a lost message must not cost a timeout.
+    operation.urgent = pin_ && pin_->state() == txn::Pin::State::kHolds;
     if (query_.within == 0) operation.called = started_;
     groups_->SubmitTo(question.group, std::move(operation));
   }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
 #include "engine/client/batches.h"
@@ -14,6 +13,7 @@ namespace wringer::client {
 namespace {
 
 using txn::Coordinator;
+using txn::LockRequest;
 using wire::OpKind;
 using wire::Outcome;
 
@@ -21,19 +21,8 @@ using wire::Outcome;
 constexpr std::uint64_t kForgetTimer = 0;
 // How often groups are told which transactions they may forget.
 constexpr Nanos kForgetEvery = 100 * kMillisecond;
-// Limit of the first pause after a conflict. It doubles with each conflict.
-constexpr Nanos kConflictPause = 2 * kMillisecond;
-constexpr Nanos kLongestPause = 50 * kMillisecond;
-// Both limits hold while fewer than this many transactions are restarting.
-constexpr Nanos kFewRestarting = 2;
-// If attempts are slow, a pause may last as long as this many of them.
-constexpr Nanos kMaxAttemptTimes = 8;
-// It still takes at most this part of the time until the deadline.
-constexpr Nanos kMaxPausePart = 8;
-// After more than this many conflicts, the client asks the groups one at a
-// time. Then one of the conflicting transactions succeeds
-// (engine/txn/coordinator.h).
-constexpr std::uint32_t kConflictsAtOnce = 2;
+// Up to this many restarts begin at once, because they wait at the locks.
+constexpr std::uint32_t kPromptRestarts = 4;
 // Limit of the first pause before an unanswered request is sent again. It
 // doubles each time, so that retries do not add load to an overloaded group.
 constexpr Nanos kAskAgain = 20 * kMillisecond;
@@ -78,6 +67,21 @@ void TxnClient::Execute(OpId op, txn::Batch batch, Done done,
   run.level = level;
   run.done = std::move(done);
   run.began = env_->clock->Monotonic();
+  run.locks = NewLocks(op);
+  Begin(id, run);
+}
+
+void TxnClient::ExecuteOnce(txn::Batch batch, const TxnLocks& locks,
+                            Done done) {
+  WR_CHECK(!batch.expects.empty() || !batch.ops.empty());
+  const std::uint64_t id = ++last_run_;
+  Run& run = runs_[id];
+  run.op = locks.age.op;
+  run.batch = std::move(batch);
+  run.done = std::move(done);
+  run.began = env_->clock->Monotonic();
+  run.locks.txn = locks.txn;
+  run.once = true;
   Begin(id, run);
 }
 
@@ -90,6 +94,74 @@ void TxnClient::End(OpId txn, const std::vector<GroupId>& groups,
   run.coordinator = std::make_unique<Coordinator>(
       Coordinator::Ending(txn, groups, committed));
   Ask(id, run);
+}
+
+// ---- locks ----
+
+TxnLocks TxnClient::NewLocks(OpId op) const {
+  return {.age = {.began = env_->clock->Wall(), .op = op}};
+}
+
+// No lock tells when a moving shard has arrived, so such a restart pauses. So
+// does a transaction that fails again and again although it has its locks.
+Nanos TxnClient::Restart(TxnLocks& locks, std::uint32_t attempts,
+                         Outcome reason) {
+  locks.txn = ++last_txn_;
+  if (reason != Outcome::kWrongShard && attempts <= kPromptRestarts) return 0;
+  const Nanos bound = PauseForMove(attempts);
+  return pauses_.Between(bound / 4, bound);
+}
+
+Operation TxnClient::LockOperation(LockRequest::Kind kind, TxnLocks& locks,
+                                   GroupId group,
+                                   std::vector<std::string> keys) {
+  locks.asked[group] = keys.front();
+  txn::MultiRead read{.keys = std::move(keys)};
+  txn::EncodeLockRequest({.kind = kind, .age = locks.age, .txn = locks.txn},
+                         &read.begin);
+  Operation operation =
+      ReadOperation(locks.txn, read, {wire::ReadLevelKind::kStrong, 0});
+  operation.urgent = true;
+  operation.queues = kind != LockRequest::Kind::kUnlock;
+  return operation;
+}
+
+// A group in which the transaction has committed has released its locks.
+void TxnClient::Unlock(TxnLocks locks, std::size_t groups) {
+  if (groups >= locks.asked.size()) return;
+  for (const auto& [group, key] : std::exchange(locks.asked, {})) {
+    Submit(/*run=*/0, group,
+           LockOperation(LockRequest::Kind::kUnlock, locks, group, {key}));
+  }
+}
+
+void TxnClient::Lock(std::uint64_t id, Run& run) {
+  const Coordinator::Parts parts = Divide(run);
+  if (parts.size() == 1) return Begin(id, run);
+  run.locking = parts.size();
+  for (const auto& [group, part] : parts) {
+    std::vector<std::string> keys;
+    for (const txn::Expect& expect : part.expects) keys.push_back(expect.key);
+    for (const txn::Op& op : part.ops) keys.push_back(op.key);
+    Operation operation = LockOperation(LockRequest::Kind::kLock, run.locks,
+                                        group, std::move(keys));
+    operation.called = run.began;
+    Submit(id, group, std::move(operation));
+  }
+}
+
+void TxnClient::OnLocked(std::uint64_t id, Run& run,
+                         const Completion& completion) {
+  // If a key has moved, its `prepare` is refused too, and restarts the attempt.
+  if (completion.fate != Fate::kOk &&
+      completion.reason != Outcome::kWrongShard) {
+    run.lock_failed = true;
+    run.result.reason = completion.reason;
+  }
+  if (--run.locking > 0) return;
+  if (!run.lock_failed) return Begin(id, run);
+  Answer(run, Fate::kFailed);
+  runs_.erase(id);
 }
 
 // ---- the parts ----
@@ -118,14 +190,13 @@ Coordinator::Parts TxnClient::Divide(Run& run) const {
 
 void TxnClient::Begin(std::uint64_t id, Run& run) {
   ++run.result.attempts;
-  run.attempt_began = env_->clock->Monotonic();
   Coordinator::Parts parts = Divide(run);
   run.result.groups = static_cast<std::uint32_t>(parts.size());
   if (parts.size() == 1) {
     return SendBatch(id, parts.begin()->first, parts.begin()->second);
   }
-  run.coordinator = std::make_unique<Coordinator>(
-      ++last_txn_, std::move(parts), run.conflicts > kConflictsAtOnce);
+  const OpId txn = run.locks.txn != OpId{} ? run.locks.txn : ++last_txn_;
+  run.coordinator = std::make_unique<Coordinator>(txn, std::move(parts));
   Ask(id, run);
 }
 
@@ -135,6 +206,7 @@ void TxnClient::SendBatch(std::uint64_t id, GroupId group,
   Operation operation =
       BatchOperation(run.op, batch, run.level.value_or(options_.write_level));
   operation.called = run.began;
+  operation.urgent = run.locks.txn != OpId{};  // others may wait for its locks
   Submit(id, group, std::move(operation));
 }
 
@@ -163,17 +235,23 @@ void TxnClient::Submit(std::uint64_t run, GroupId group, Operation operation) {
 
 bool TxnClient::Takes(const Completion& completion) {
   const OpKind kind = completion.operation.kind;
-  const bool ours = completion.operation.to_group &&
-                    (kind == OpKind::kTxn || kind == OpKind::kBatch);
-  if (!ours) return false;
+  if (!completion.operation.to_group) return false;
+  if (kind == OpKind::kRead) {
+    const auto lock = txn::FindLockRequest(completion.operation.value);
+    if (!lock || lock->kind == LockRequest::Kind::kLockAndRead) return false;
+  } else if (kind != OpKind::kTxn && kind != OpKind::kBatch) {
+    return false;
+  }
   const auto sent = sent_.find(completion.operation.cookie);
   if (sent == sent_.end()) return true;
   const auto [id, group] = sent->second;
   sent_.erase(sent);
   const auto run = runs_.find(id);
-  if (run == runs_.end()) return true;  // the answer to a forget request
+  if (run == runs_.end()) return true;  // it was "forget" or "unlock"
   if (completion.node != kNoNode) run->second.result.node = completion.node;
-  if (run->second.coordinator == nullptr) {
+  if (kind == OpKind::kRead) {
+    OnLocked(id, run->second, completion);
+  } else if (run->second.coordinator == nullptr) {
     OnBatch(id, run->second, completion);
   } else {
     OnStep(id, run->second, group, completion);
@@ -225,12 +303,7 @@ void TxnClient::OnStep(std::uint64_t id, Run& run, GroupId group,
   if (run.coordinator->done()) {
     absl::AnyInvocable<void()> ended = std::move(run.ended);
     if (run.timer.value() != 0) env_->fibers->CancelTimer(run.timer);
-    const bool got_through =
-        run.conflicts > 0 && run.result.reason == Outcome::kOk;
-    const Nanos took = env_->clock->Monotonic() - run.attempt_began;
     runs_.erase(id);
-    last_attempt_took_ = took;
-    ShortenNextPause(got_through, took);
     if (ended) ended();
     return;
   }
@@ -269,8 +342,8 @@ void TxnClient::Conclude(std::uint64_t id, Run& run) {
   }
   Collect(run);
   // If no expectation failed, a group's leader has aborted the transaction, so
-  // try again. The leader believed that this client was dead, or it had
-  // reserved one of the keys (engine/replica/lock_waiters.h).
+  // try again. The leader believed that this client was dead, or others
+  // wait for one of the keys (engine/replica/lock_waiters.h).
   if (!run.result.batch.failed)
     return BeginAnew(id, run, Outcome::kUnavailable);
   Answer(run, Fate::kOk);
@@ -300,38 +373,22 @@ void TxnClient::Collect(Run& run) const {
 void TxnClient::Answer(Run& run, Fate fate) {
   run.result.fate = fate;
   if (fate == Fate::kOk) run.result.reason = Outcome::kOk;
+  const bool committed = fate == Fate::kOk && !run.result.batch.failed;
+  Unlock(std::exchange(run.locks, {}), committed ? run.result.groups : 0);
   Done done = std::exchange(run.done, {});
   if (done) done(run.result);
 }
 
-// Each restart costs log entries and locks, and so causes more conflicts. Two
-// rules keep that from sustaining an overload. The pause grows with the number
-// of transactions that are restarting, so together they keep about the same
-// rate. And it grows with the time that the attempt took, because the holder of
-// the lock waits in the same queues. That part is limited, and needs two slow
-// attempts, because an attempt may have spanned an outage that is over.
-Nanos TxnClient::PauseAfterConflict(const Run& run, Nanos left) {
-  const auto restarts = [](const auto& one) {
-    return one.second.conflicts > 0;
-  };
-  const Nanos crowd = 1 + absl::c_count_if(runs_, restarts) / kFewRestarting;
-  const Nanos took = std::min(env_->clock->Monotonic() - run.attempt_began,
-                              last_attempt_took_);
-  const Nanos slow = Doubled(took, run.conflicts, kMaxAttemptTimes * took);
-  const Nanos bound =
-      crowd * std::max(Doubled(kConflictPause, run.conflicts, kLongestPause),
-                       std::min(slow, left / kMaxPausePart));
-  return pauses_.Between(bound / 4, bound);
-}
-
-// Retries the transaction after a pause, under a new id. The coordinator of the
-// aborted attempt stays under `id` until all groups know of the abort.
+// Retries the transaction in a later event, under a new id. The coordinator of
+// the aborted attempt stays under `id` until all groups know of the abort.
 void TxnClient::BeginAnew(std::uint64_t id, Run& run, Outcome reason) {
   const Nanos left = run.began + options_.deadline - env_->clock->Monotonic();
-  const Nanos pause = PauseAfterConflict(run, left);
+  const Nanos pause =
+      run.once ? 0 : Restart(run.locks, run.result.attempts, reason);
   run.result.reason = reason;
   const bool over = run.coordinator == nullptr;
-  if (left <= pause) {
+  if (run.once || left <= pause) {
+    run.result.may_restart = run.once;
     Answer(run, Fate::kFailed);
     if (over) runs_.erase(id);
     return;
@@ -342,49 +399,12 @@ void TxnClient::BeginAnew(std::uint64_t id, Run& run, Outcome reason) {
            .done = std::exchange(run.done, {}),
            .began = run.began,
            .result = run.result,
-           .conflicts = run.conflicts + 1,
-           .begins_anew = true,
-           .restart_at = env_->clock->Monotonic() + pause};
+           .locks = std::move(run.locks),
+           .begins_anew = true};
   if (over) runs_.erase(id);
   const std::uint64_t next_id = ++last_run_;
   next.timer = env_->fibers->ArmTimer(pause, this, next_id);
   runs_.emplace(next_id, std::move(next));
-}
-
-// Pauses are chosen for the worst moment of a backlog, and may last seconds.
-// They must not outlast the conflicts. So a restarted transaction that gets a
-// result (`got_through`) ends the pause of the next one, and if no restart is
-// running, the next one begins soon. `took` is the duration of the attempt that
-// has just ended. If it was slow, the groups are congested and the pause stays
-// long.
-void TxnClient::ShortenNextPause(bool got_through, Nanos took) {
-  const auto is_running = [](const auto& one) {
-    const Run& run = one.second;
-    return run.conflicts > 0 && !run.begins_anew &&
-           run.coordinator != nullptr && run.done;
-  };
-  if (!got_through && absl::c_any_of(runs_, is_running)) return;
-  const Nanos now = env_->clock->Monotonic();
-  const auto next = absl::c_find_if(runs_, [now](const auto& one) {
-    return one.second.begins_anew && one.second.restart_at > now;
-  });
-  const Nanos pause = got_through && took < kLongestPause
-                          ? 0
-                          : std::max(kLongestPause, kMaxAttemptTimes * took);
-  if (next == runs_.end() || next->second.restart_at <= now + pause) return;
-  env_->fibers->CancelTimer(next->second.timer);
-  next->second.timer = env_->fibers->ArmTimer(pause, this, next->first);
-  next->second.restart_at = now + pause;
-}
-
-void TxnClient::ShedRestarts() {
-  for (auto& [id, run] : runs_) {
-    if (!run.begins_anew || run.shed) continue;
-    run.shed = true;
-    run.restart_at = env_->clock->Monotonic();
-    env_->fibers->CancelTimer(run.timer);
-    run.timer = env_->fibers->ArmTimer(0, this, id);
-  }
 }
 
 void TxnClient::OnTimer(std::uint64_t cookie) {
@@ -392,13 +412,8 @@ void TxnClient::OnTimer(std::uint64_t cookie) {
   const auto run = runs_.find(cookie);
   if (run == runs_.end()) return;
   run->second.timer = env::TimerId{};
-  if (run->second.shed) {
-    auto ended = runs_.extract(run);
-    ended.mapped().result.reason = Outcome::kOverloaded;
-    return Answer(ended.mapped(), Fate::kFailed);
-  }
   if (std::exchange(run->second.begins_anew, false)) {
-    return Begin(cookie, run->second);
+    return Lock(cookie, run->second);
   }
   Ask(cookie, run->second);
 }

@@ -9,9 +9,11 @@
 // Without conflicts, the caller gets the answer after one round of replication,
 // as with one group. Afterwards the client sends the decision to the groups.
 //
-// If a key is locked by another transaction, or its shard moves, the client
-// tries again until the deadline. Each transaction seems to take effect at one
-// moment between its call and its response (strict serializability).
+// The first attempt is optimistic. If a key is locked by another transaction,
+// or its shard moves, the client tries again until the deadline. It then first
+// waits for the locks of its keys (engine/replica/locks/lock_queue.h). Each
+// transaction seems to take effect at one moment between its call and its
+// response (strict serializability).
 //
 // This class never yields: it uses only handlers and timers.
 #ifndef WR_ENGINE_CLIENT_TXN_CLIENT_H_
@@ -22,6 +24,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -31,6 +34,7 @@
 #include "engine/env/env.h"
 #include "engine/txn/batch.h"
 #include "engine/txn/coordinator.h"
+#include "engine/txn/lock_request.h"
 
 namespace wringer::client {
 
@@ -52,6 +56,15 @@ struct TxnResult {
   std::uint32_t groups = 0;    // number of groups that took part
   std::uint32_t attempts = 0;  // number of times it was started
   NodeId node{};               // node that answered last; 0 if none did
+  bool may_restart = false;    // ExecuteOnce: another attempt may succeed
+};
+
+// A transaction's place in the queues for locks, through all its attempts.
+struct TxnLocks {
+  txn::Age age{};
+  OpId txn{};  // the number of the current attempt; 0 in the first one
+  // The groups that were asked for locks, each with one of its keys.
+  std::map<GroupId, std::string> asked{};
 };
 
 class TxnClient final : private env::TimerTarget {
@@ -68,6 +81,21 @@ class TxnClient final : private env::TimerTarget {
   // parts, so it must not be weaker than they are.
   void Execute(OpId op, txn::Batch batch, Done done,
                std::optional<wire::WriteLevel> level = {});
+  // Like Execute, but makes only one attempt. For a caller that must read again
+  // before the next one; it owns `locks`, and uses the following functions.
+  void ExecuteOnce(txn::Batch batch, const TxnLocks& locks, Done done);
+  // Returns the locks of the transaction `op`, which begins now.
+  TxnLocks NewLocks(OpId op) const;
+  // Begins the attempt after the `attempts`-th, which failed for `reason`.
+  // Returns how long to wait before it asks for the locks.
+  Nanos Restart(TxnLocks& locks, std::uint32_t attempts, wire::Outcome reason);
+  // Returns the operation that asks `group` for the locks of the routing keys.
+  static Operation LockOperation(txn::LockRequest::Kind kind, TxnLocks& locks,
+                                 GroupId group, std::vector<std::string> keys);
+  // Call when the transaction has ended. If it has committed, `groups` is the
+  // number of groups that took part, and otherwise 0.
+  void Unlock(TxnLocks locks, std::size_t groups);
+
   // Ends a transaction whose coordinator seems to be gone, and calls `done`
   // when all its groups know the outcome. `committed`: the transaction is known
   // to be committed.
@@ -77,17 +105,13 @@ class TxnClient final : private env::TimerTarget {
   void Forget(GroupId group, OpId txn);
 
   // Handles the completion if this object sent the operation. Returns true for
-  // every kBatch or kTxn operation that was addressed to a group
-  // (QueryGroups::SubmitTo), even if other code sent it.
+  // every kBatch or kTxn operation and every request for locks only that was
+  // addressed to a group (QueryGroups::SubmitTo), even if other code sent it.
   bool Takes(const Completion& completion);
 
   // Number of transactions that are undecided, or whose decision has not yet
   // reached all their groups.
   std::size_t open() const { return runs_.size(); }
-
-  // The transactions that are waiting for their next attempt fail with the
-  // reason kOverloaded, in a later event.
-  void ShedRestarts();
 
  private:
   struct Place {
@@ -101,18 +125,18 @@ class TxnClient final : private env::TimerTarget {
     Done done{};  // empty once the caller has its answer
     absl::AnyInvocable<void()> ended{};
     Nanos began = 0;
-    Nanos attempt_began = 0;
     TxnResult result{};
-    std::uint32_t conflicts = 0;
+    TxnLocks locks{};
+    bool once = false;        // see ExecuteOnce
+    std::size_t locking = 0;  // groups that have not answered a lock request
+    bool lock_failed = false;
     // Where the expectations and operations of `batch` were sent.
     std::vector<Place> expects{};
     std::vector<Place> ops{};
     // Null if one group has all keys.
     std::unique_ptr<txn::Coordinator> coordinator{};
     env::TimerId timer{};
-    bool shed = false;             // the timer will end the transaction instead
     bool begins_anew = false;      // the timer will begin a new attempt
-    Nanos restart_at = 0;          // when it will do so
     std::uint32_t unanswered = 0;  // how often requests got no response
   };
   using Runs = std::map<std::uint64_t, Run>;
@@ -122,6 +146,8 @@ class TxnClient final : private env::TimerTarget {
   };
 
   void OnTimer(std::uint64_t cookie) override;
+  void Lock(std::uint64_t id, Run& run);
+  void OnLocked(std::uint64_t id, Run& run, const Completion& completion);
   void Begin(std::uint64_t id, Run& run);
   txn::Coordinator::Parts Divide(Run& run) const;
   void SendBatch(std::uint64_t id, GroupId group, const txn::Batch& batch);
@@ -132,10 +158,7 @@ class TxnClient final : private env::TimerTarget {
               const Completion& completion);
   // Reports the outcome to the caller, or retries the transaction.
   void Conclude(std::uint64_t id, Run& run);
-  // `left`: the time until the deadline.
-  Nanos PauseAfterConflict(const Run& run, Nanos left);
   void BeginAnew(std::uint64_t id, Run& run, wire::Outcome reason);
-  void ShortenNextPause(bool got_through, Nanos took);
   void Answer(Run& run, Fate fate);
   void Collect(Run& run) const;
   void SendForgets();
@@ -147,7 +170,6 @@ class TxnClient final : private env::TimerTarget {
   OpId last_txn_;
   std::uint64_t last_run_ = 0;
   std::uint64_t last_sent_ = 0;
-  Nanos last_attempt_took_ = 0;  // of any transaction
   Runs runs_;
   std::map<std::uint64_t, Sent> sent_;  // by cookie
   // Transactions that groups may forget. One message names many of them.

@@ -7,7 +7,6 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/client/batches.h"
-#include "engine/client/options.h"
 
 namespace wringer::client {
 namespace {
@@ -17,26 +16,6 @@ using wire::OpKind;
 using wire::Outcome;
 using wire::ReadLevelKind;
 
-// Before a retry reads the keys again, it pauses for a random time. The limit
-// of that time is kReadAgainAfter, doubled for each attempt so far, but at most
-// kReadAgainWithin.
-constexpr Nanos kReadAgainAfter = 2 * kMillisecond;
-constexpr Nanos kReadAgainWithin = 50 * kMillisecond;
-// An update is late after this part of the deadline.
-constexpr Nanos kLateAfterPart = 4;
-// New updates are refused if at least this many are late, and they are at least
-// this part of the open ones.
-constexpr std::size_t kManyLate = 4;
-constexpr std::size_t kLargePart = 4;
-// An attempt has waited in a queue if it took this many times as long as the
-// fastest update, and at least this long.
-constexpr Nanos kQueuedFactor = 4;
-constexpr Nanos kMinQueuedAttempt = 100 * kMillisecond;
-// The same after such an attempt. With a single limit, the restarts would keep
-// the queue just at that limit.
-constexpr Nanos kMinDrainingAttempt = 20 * kMillisecond;
-constexpr std::size_t kManyOpen = 4;
-
 }  // namespace
 
 Updates::Updates(const UpdateOptions& options, env::Env* env,
@@ -44,8 +23,7 @@ Updates::Updates(const UpdateOptions& options, env::Env* env,
     : options_(options),
       env_(env),
       groups_(groups),
-      transactions_(options.txn, env, groups),
-      pauses_(env->Stream(Purpose("client.update"))) {}
+      transactions_(options.txn, env, groups) {}
 
 Updates::~Updates() {
   for (const auto& [id, update] : updates_) {
@@ -56,8 +34,6 @@ Updates::~Updates() {
 void Updates::Run(OpId op, std::vector<std::string> keys, Decide decide,
                   Done done) {
   const bool any_replica = options_.isolation == Isolation::kReadCommitted;
-  const bool thrashes = Thrashes();
-  if (thrashes) transactions_.ShedRestarts();
   Begin({.op = op,
          .keys = std::move(keys),
          .decide = std::move(decide),
@@ -65,30 +41,7 @@ void Updates::Run(OpId op, std::vector<std::string> keys, Decide decide,
          .isolation = options_.isolation,
          .level = any_replica ? wire::ReadLevel{ReadLevelKind::kLocal, 0}
                               : options_.read_level,
-         .refused = thrashes});
-}
-
-// An update that has read nothing waits for a group that is down, or for an
-// abandoned lock. It must not keep out the updates of other keys.
-bool Updates::Thrashes() const {
-  if (!options_.overload_protection) return false;
-  const Nanos late_before =
-      env_->clock->Monotonic() - options_.txn.deadline / kLateAfterPart;
-  std::size_t late = 0;
-  for (const auto& [id, update] : updates_) {  // the oldest first
-    if (update.began >= late_before) break;
-    late += update.has_read;
-  }
-  return late >= kManyLate && late * kLargePart >= updates_.size();
-}
-
-bool Updates::WaitsInQueues(const Update& update) {
-  const Nanos attempt =
-      (env_->clock->Monotonic() - update.began) / update.result.attempts;
-  const Nanos min = draining_ ? kMinDrainingAttempt : kMinQueuedAttempt;
-  draining_ = options_.overload_protection && updates_.size() >= kManyOpen &&
-              fastest_ && attempt > std::max(kQueuedFactor * *fastest_, min);
-  return draining_;
+         .may_lock = !any_replica});
 }
 
 void Updates::Read(OpId op, std::vector<std::string> keys,
@@ -107,11 +60,9 @@ void Updates::Begin(Update begun) {
   WR_CHECK(!begun.keys.empty());
   begun.began = env_->clock->Monotonic();
   begun.result.attempts = 1;
-  const std::uint64_t id = ++last_;
-  Update& update = updates_.emplace(id, std::move(begun)).first->second;
-  if (!update.refused) return ReadKeys(id);
-  update.result.reason = Outcome::kOverloaded;
-  update.timer = env_->fibers->ArmTimer(0, this, id);
+  begun.locks = transactions_.NewLocks(begun.op);
+  updates_.emplace(++last_, std::move(begun));
+  ReadKeys(last_);
 }
 
 // ---- reading ----
@@ -138,8 +89,14 @@ void Updates::ReadKeys(std::uint64_t id) {
   const ShardEpoch epoch = table.epoch();
   const OpId op = update.op;
   const Nanos began = update.began;
+  const bool locks = update.may_lock && update.result.attempts > 1;
   for (auto& [group, part] : parts) {
-    Operation operation = ReadOperation(op, part.read, level);
+    Operation operation =
+        locks ? TxnClient::LockOperation(txn::LockRequest::Kind::kLockAndRead,
+                                         update.locks, group,
+                                         std::move(part.read.keys))
+              : ReadOperation(op, part.read, level);
+    operation.op = op;
     operation.called = began;
     operation.epoch = epoch;
     operation.cookie = ++last_asked_;
@@ -150,9 +107,8 @@ void Updates::ReadKeys(std::uint64_t id) {
 
 bool Updates::Takes(const Completion& completion) {
   const Operation& operation = completion.operation;
-  if (!operation.to_group || operation.kind != OpKind::kRead) {
-    return transactions_.Takes(completion);
-  }
+  if (transactions_.Takes(completion)) return true;
+  if (!operation.to_group || operation.kind != OpKind::kRead) return false;
   const auto asked = asked_.find(operation.cookie);
   if (asked == asked_.end()) return true;
   const Asked one = std::move(asked->second);
@@ -189,7 +145,6 @@ void Updates::OnAllRead(std::uint64_t id) {
     if (update.result.reason == Outcome::kWrongShard) return ReadAgain(id);
     return Finish(id, Fate::kFailed);
   }
-  update.has_read = true;
   update.result.writes = update.decide(update.result.read);
   for (txn::Op& write : update.result.writes) write.op = update.op;
   const bool one_moment = update.isolation == Isolation::kSnapshot ||
@@ -212,15 +167,10 @@ void Updates::OnAllRead(std::uint64_t id) {
 
 void Updates::ReadAgain(std::uint64_t id) {
   Update& update = updates_.at(id);
-  const Nanos bound =
-      Doubled(kReadAgainAfter, update.result.attempts, kReadAgainWithin);
-  const Nanos pause = pauses_.Between(bound / 4, bound);
+  const Nanos pause = transactions_.Restart(
+      update.locks, update.result.attempts, update.result.reason);
   const Nanos end = update.began + options_.txn.deadline;
   if (env_->clock->Monotonic() + pause >= end) return Finish(id, Fate::kFailed);
-  if (Thrashes() || WaitsInQueues(update)) {
-    update.result.reason = Outcome::kOverloaded;
-    return Finish(id, Fate::kFailed);
-  }
   ++update.result.attempts;
   update.first_tags.clear();
   update.timer = env_->fibers->ArmTimer(pause, this, id);
@@ -229,7 +179,7 @@ void Updates::ReadAgain(std::uint64_t id) {
 void Updates::OnTimer(std::uint64_t cookie) {
   Update& update = updates_.at(cookie);
   update.timer = env::TimerId{};
-  update.refused ? Finish(cookie, Fate::kFailed) : ReadKeys(cookie);
+  ReadKeys(cookie);
 }
 
 // ---- writing ----
@@ -249,9 +199,13 @@ void Updates::Commit(std::uint64_t id) {
                              .key = key,
                              .tag = update.result.read[i].tag});
   }
-  transactions_.Execute(
-      update.op, std::move(batch),
-      [this, id](TxnResult done) { OnCommitted(id, std::move(done)); });
+  auto done = [this, id](TxnResult result) {
+    OnCommitted(id, std::move(result));
+  };
+  if (batch.expects.empty()) {  // a restart need not read again
+    return transactions_.Execute(update.op, std::move(batch), done);
+  }
+  transactions_.ExecuteOnce(std::move(batch), update.locks, done);
 }
 
 void Updates::OnCommitted(std::uint64_t id, TxnResult committed) {
@@ -259,6 +213,7 @@ void Updates::OnCommitted(std::uint64_t id, TxnResult committed) {
   result.reason = committed.reason;
   result.groups = std::max(result.groups, committed.groups);
   if (committed.node != kNoNode) result.node = committed.node;
+  if (committed.may_restart) return ReadAgain(id);
   if (committed.fate == Fate::kOk && committed.batch.failed.has_value()) {
     WR_MARK(kTxnConflict);
     if (WR_PLANTED(kTxnRetriesBlindly)) {
@@ -268,8 +223,8 @@ void Updates::OnCommitted(std::uint64_t id, TxnResult committed) {
     return ReadAgain(id);
   }
   if (committed.fate == Fate::kOk) {
-    const Nanos took = env_->clock->Monotonic() - updates_.at(id).began;
-    fastest_ = std::min(took, fastest_.value_or(took));
+    transactions_.Unlock(std::exchange(updates_.at(id).locks, {}),
+                         committed.groups);
     for (const txn::OpResult& one : committed.batch.results) {
       result.replaced.push_back(one.tag);
     }
@@ -281,6 +236,7 @@ void Updates::Finish(std::uint64_t id, Fate fate) {
   const auto at = updates_.find(id);
   Update update = std::move(at->second);
   updates_.erase(at);
+  transactions_.Unlock(std::move(update.locks), /*groups=*/0);
   update.result.fate = fate;
   update.done(std::move(update.result));
 }

@@ -7,10 +7,10 @@
 //               },
 //               [](const UpdateResult& result) { ... });
 //
-// Nothing is locked between reading and writing. The write is a transaction
-// (txn_client.h) that checks that the keys are unchanged. If one has changed,
-// the update is retried from the start, until the deadline. The isolation level
-// decides which keys are checked and how they are read:
+// The write is a transaction (txn_client.h) that checks that the keys are
+// unchanged. If one has changed or is locked, the update is retried from the
+// start, until the deadline. The isolation level decides which keys are checked
+// and how they are read:
 //
 //   serializable    checks all keys read; each may be read at a different time.
 //                   If nothing is written, reads all keys at one moment
@@ -21,16 +21,10 @@
 // two reads in a row agree. All keys then had these values between the two
 // reads. Every version has its own tag, so every change is detected.
 //
-// Many updates of a few keys make each other restart. They then stay open until
-// their deadline, and so remain too many even after the load is normal again
-// (data contention thrashing: Thomasian, ACM TODS 18(4), 1993). So while many
-// open updates are late, new ones are refused, and those that would have to
-// restart fail. Otherwise hot keys would need long to work off their backlog.
-//
-// Restarts can also keep a queue at the leader full: the queue makes attempts
-// slow, slow attempts conflict, and each conflict adds an attempt to the queue.
-// So while many updates are open, one whose attempts are far slower than usual
-// fails instead of restarting. The queue then drains.
+// The first attempt locks nothing between reading and writing. Later ones lock
+// the keys when they read them (engine/replica/locks/lock_queue.h). So
+// conflicting updates run one after the other, instead of making each other
+// restart.
 #ifndef WR_ENGINE_CLIENT_UPDATES_H_
 #define WR_ENGINE_CLIENT_UPDATES_H_
 
@@ -38,7 +32,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -54,7 +47,6 @@ struct UpdateOptions {
   // The read level for `serializable` and `snapshot`. It must be a level that
   // returns the newest state.
   wire::ReadLevel read_level;
-  bool overload_protection = true;  // false: Run refuses nothing
 };
 
 struct UpdateResult {
@@ -85,7 +77,7 @@ class Updates final : private env::TimerTarget {
   ~Updates() override;
 
   // `op` becomes the version tag of all written values. `done` is called once,
-  // in a later event. A refused update fails with the reason kOverloaded.
+  // in a later event.
   // REQUIRES: `keys` is not empty and has no duplicates.
   void Run(OpId op, std::vector<std::string> keys, Decide decide, Done done);
   // Reads without writing. At level `strong`, all values are from one moment.
@@ -108,13 +100,13 @@ class Updates final : private env::TimerTarget {
     Done done;
     txn::Isolation isolation;
     wire::ReadLevel level;
+    bool may_lock = false;
+    TxnLocks locks{};
     Nanos began = 0;
     UpdateResult result{};
     std::vector<OpId> first_tags{};  // tags of the previous read, if any
     std::size_t unread = 0;          // answers that are missing
     bool failed = false;             // a group failed in the current read
-    bool has_read = false;           // all its groups have answered a read
-    bool refused = false;            // `timer` will end it
     env::TimerId timer{};
   };
   struct Asked {
@@ -123,8 +115,6 @@ class Updates final : private env::TimerTarget {
   };
 
   void OnTimer(std::uint64_t cookie) override;
-  bool Thrashes() const;
-  bool WaitsInQueues(const Update& update);
   void Begin(Update begun);
   void ReadKeys(std::uint64_t id);
   void OnRead(const Asked& asked, const Completion& completion);
@@ -138,9 +128,6 @@ class Updates final : private env::TimerTarget {
   env::Env* const env_;
   QueryGroups* const groups_;
   TxnClient transactions_;
-  RandomStream pauses_;
-  std::optional<Nanos> fastest_;  // of the updates that have written
-  bool draining_ = false;         // the last result of WaitsInQueues
   std::uint64_t last_ = 0;
   std::uint64_t last_asked_ = 0;
   std::map<std::uint64_t, Update> updates_;

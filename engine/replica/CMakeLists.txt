@@ -13,6 +13,7 @@ wringer_library(
     links/config_link.cc
     links/config_member.cc
     links/detector_link.cc
+    locks/lock_queue.cc
     lock_waiters.cc
     maintenance.cc
     promises.cc

@@ -10,6 +10,7 @@
 #include "engine/replica/damaged_copy.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/txn/batch.h"
+#include "engine/txn/multi_read.h"
 #include "engine/txn/participant.h"
 
 namespace wringer::replica {
@@ -22,6 +23,9 @@ using wire::ClientReply;
 using wire::Outcome;
 
 namespace {
+
+// Cookie of lock_timer_. The other timers are those of the model.
+constexpr std::uint64_t kLockTimer = replication::kMaxTimers;
 
 // True if the execution of the command may depend on the time.
 bool NeedsTime(const wire::Command& command) {
@@ -145,6 +149,7 @@ void Driver::Refuse(NodeId from, const wire::ClientRequest& request,
 }
 
 void Driver::OnTimer(std::uint64_t cookie) {
+  if (cookie == kLockTimer) return ServeLockQueue();
   timers_[cookie] = env::TimerId{};
   Give(replication::Timer{.id = static_cast<std::uint8_t>(cookie)});
 }
@@ -299,6 +304,12 @@ void Driver::SendNow(replication::Reply& reply) {
   }
   TellOfWrite(*open, reply.reply);
   lock_waiters_.OnAnswer(*open, reply.reply.outcome);
+  LockQueue& queue = lock_waiters_.queue();
+  if (!queue.empty() && !wire::IsRead(open->kind)) {
+    queue.OnCommitted(open->op, reply.reply.cas_applied,
+                      parts_->env->clock->Monotonic());
+    PokeLockQueue();
+  }
   answers_.Answer(reply.ticket, std::move(reply.reply));
 }
 
@@ -383,6 +394,7 @@ void Driver::OnAppliedUpTo(LogPosition applied) {
   parts_->purger->Poke();
   parts_->upgrader->Poke();
   parts_->index_builder->Poke();
+  PokeLockQueue();
   Give(replication::Applied{.upto = applied});
 }
 
@@ -475,6 +487,7 @@ void Driver::OnRead(replication::Ticket ticket,
                           : absl::IsAborted(why)         ? Outcome::kLocked
                                                  : Outcome::kUnavailable;
   lock_waiters_.OnAnswer(*open, outcome);
+  if (!open->reserves.empty()) PokeLockQueue();
   if (!answer.ok()) return answers_.Answer(ticket, outcome);
   ClientReply reply = Answers::ReplyOf(*answer, open->delivered);
   if (!open->confirm) return answers_.Answer(ticket, std::move(reply));
@@ -489,6 +502,77 @@ void Driver::GiveVerdict(const replication::ReadVerdict& verdict) {
     return answers_.Answer(verdict.ticket, Outcome::kNotLeader, verdict.hint);
   }
   answers_.Answer(verdict.ticket, std::move(open->stash));
+}
+
+// ---- the queue for locks ----
+
+bool Driver::TakeLockRequest(NodeId from, wire::ClientRequest& request,
+                             Nanos timeout) {
+  if (request.command.kind != wire::OpKind::kRead) return false;
+  const auto lock = txn::FindLockRequest(request.command.value);
+  txn::MultiRead read;
+  if (!lock || parts_->applier == nullptr ||
+      !txn::DecodeMultiRead(request.command.value, &read).ok()) {
+    return false;
+  }
+  const replication::Status& status = parts_->replicator->status();
+  LockQueue& queue = lock_waiters_.queue();
+  if (status.role != Role::kLeader) {
+    answers_.Refuse(from, request, Outcome::kNotLeader, 0, status.leader);
+  } else if (lock->kind == txn::LockRequest::Kind::kUnlock) {
+    queue.Remove(lock->age);
+    Confirm(from, request);
+  } else if (!queue.HasRoom(lock->age, parts_->options.limits.open_requests)) {
+    answers_.Refuse(from, request, Outcome::kOverloaded, 0, status.leader);
+  } else {
+    queue.Add(*lock, std::move(read.keys),
+              {.from = from,
+               .request = std::move(request),
+               .reads = lock->kind == txn::LockRequest::Kind::kLockAndRead},
+              parts_->env->clock->Monotonic() + txn::LockWait(timeout));
+  }
+  PokeLockQueue();
+  return true;
+}
+
+void Driver::PokeLockQueue(Nanos after) {
+  if (lock_waiters_.queue().empty()) return;
+  env::Fibers* const fibers = parts_->env->fibers;
+  if (lock_timer_.value() != 0) fibers->CancelTimer(lock_timer_);
+  lock_timer_ = fibers->ArmTimer(after, this, kLockTimer);
+}
+
+void Driver::ServeLockQueue() {
+  lock_timer_ = env::TimerId{};
+  LockQueue& queue = lock_waiters_.queue();
+  const Nanos now = parts_->env->clock->Monotonic();
+  const auto is_free = [this](const std::string& key) {
+    return parts_->applier->locks().MayWrite(key) &&
+           parts_->applier->owned().TakesTransactions(key) &&
+           !lock_waiters_.Reserved(key);
+  };
+  for (LockQueue::Waiter& waiter : queue.Take(now, is_free)) {
+    if (halted_ || !waiter.granted) {
+      Refuse(waiter.from, waiter.request,
+             halted_ ? Outcome::kUnavailable : Outcome::kLocked);
+    } else if (waiter.reads) {
+      std::string payload;
+      wire::EncodeCommand(waiter.request.command, &payload);
+      Submit(waiter.from, std::move(waiter.request), payload);
+    } else {
+      Confirm(waiter.from, waiter.request);
+    }
+  }
+  if (lock_timer_.value() == 0 && !queue.empty()) {
+    PokeLockQueue(queue.next_due() - now);
+  }
+}
+
+void Driver::Confirm(NodeId from, const wire::ClientRequest& request) {
+  ClientReply reply;
+  reply.found = true;
+  txn::EncodeMultiReadResult({}, &reply.value);
+  answers_.Answer(answers_.Open(from, request), std::move(reply));
 }
 
 // ---- leaderless store ----

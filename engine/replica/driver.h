@@ -37,6 +37,10 @@ class Driver final : public Host,
   // Gives the model a request that passed the node's limits.
   void Submit(NodeId from, wire::ClientRequest request, Slice payload,
               const Admission::Admitted& admitted = {});
+  // If `request` asks for locks (locks/lock_queue.h), takes it over and returns
+  // true. Its client waits for `timeout`.
+  bool TakeLockRequest(NodeId from, wire::ClientRequest& request,
+                       Nanos timeout);
   // Refuses a request with `outcome`, or with kNoSpace if the node has halted
   // because its disk is full.
   void Refuse(NodeId from, const wire::ClientRequest& request,
@@ -130,6 +134,11 @@ class Driver final : public Host,
   void Fetch(const replication::Fetch& fetch);
   void DropPrefix(LogPosition upto);
   void NoticeRole();
+  // Lets ServeLockQueue run in a later event, if any transaction is queued.
+  void PokeLockQueue(Nanos after = 0);
+  void ServeLockQueue();
+  // Answers a lock request that reads nothing.
+  void Confirm(NodeId from, const wire::ClientRequest& request);
   // Stops all parts, drops the outputs that wait for promises, and fails all
   // open requests.
   void StopParts();
@@ -163,6 +172,7 @@ class Driver final : public Host,
   LockWaiters lock_waiters_;
   Promises promises_;
   std::array<env::TimerId, replication::kMaxTimers> timers_{};
+  env::TimerId lock_timer_;
   RoleChanged last_role_;
   MetaVersion last_meta_;  // the last version given to the log store
   // Scratch buffers, kept as members to reuse their memory.

@@ -69,12 +69,19 @@ bool LockWaiters::Reserved(const std::string& key) const {
   return false;
 }
 
-bool LockWaiters::Overrule(wire::Command* command) const {
-  if (command->kind != wire::OpKind::kTxn || until_.empty()) return false;
+bool LockWaiters::Overrule(wire::Command* command) {
+  if (until_.empty() && queue_.empty()) return false;
+  const Nanos now = clock_->Monotonic();
+  if (command->kind == wire::OpKind::kBatch) queue_.OnCommit(command->op, now);
   txn::Step step;
-  const auto reserved = [this](const auto& key) { return Reserved(key); };
-  if (!txn::DecodeStep(command->value, &step).ok() ||
-      absl::c_none_of(KeysIn(step.part), reserved)) {
+  const auto taken = [this](const std::string& key) {
+    return Reserved(key) || queue_.Wanted(key);
+  };
+  if (command->kind != wire::OpKind::kTxn ||
+      !txn::DecodeStep(command->value, &step).ok() ||
+      step.kind != txn::Step::Kind::kPrepare ||
+      queue_.OnCommit(command->op, now) ||
+      absl::c_none_of(KeysIn(step.part), taken)) {
     return false;
   }
   command->value.clear();

@@ -7,6 +7,9 @@
 // the group votes no on new transactions that use these keys. This aborts them,
 // and their clients try again.
 //
+// The group also votes no on a key for which another transaction waits in the
+// queue (locks/lock_queue.h).
+//
 // To vote no, the leader appends the step `vote` instead of `prepare`
 // (engine/txn/step.h). `vote` answers no if the transaction is not prepared
 // yet. So the vote is in the log like any other. If a client repeats a
@@ -23,6 +26,7 @@
 
 #include "engine/base/types.h"
 #include "engine/env/clock.h"
+#include "engine/replica/locks/lock_queue.h"
 #include "engine/replica/tickets.h"
 #include "engine/wire/messages.h"
 
@@ -37,13 +41,15 @@ class LockWaiters {
   static std::vector<std::string> KeysOf(const wire::ClientRequest& request);
   // Reserves the keys of `open` if it has met a lock, and otherwise frees them.
   void OnAnswer(const OpenRequest& open, wire::Outcome outcome);
-  // If `command` prepares a transaction on a reserved key, changes it into the
-  // step `vote` and returns true.
-  bool Overrule(wire::Command* command) const;
-
- private:
+  // If `command` prepares a transaction on a key that is reserved or locked for
+  // others, changes it into the step `vote` and returns true.
+  bool Overrule(wire::Command* command);
   bool Reserved(const std::string& key) const;
 
+  LockQueue& queue() { return queue_; }
+
+ private:
+  LockQueue queue_;
   env::Clock* const clock_;
   // When each reservation ends, by key and waiting operation.
   std::map<std::tuple<std::string, ClientId, OpId>, Nanos> until_;

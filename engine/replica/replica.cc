@@ -334,6 +334,7 @@ void Replica::OnClientRequest(NodeId from, Nanos timeout, Slice body) {
     HandOverFullDisk();
     return driver_->Refuse(from, request, wire::Outcome::kNoSpace);
   }
+  if (driver_->TakeLockRequest(from, request, timeout)) return;
   if (parts_.options.born_with.has_value()) Meter(request.command);
   driver_->Submit(from, std::move(request), command, admission.Admit(work));
 }

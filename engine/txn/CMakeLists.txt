@@ -5,6 +5,7 @@ wringer_library(
     batch_codec.cc
     coordinator.cc
     decimal.cc
+    lock_request.cc
     multi_read.cc
     participant.cc
     pin.cc

@@ -9,8 +9,8 @@
 
 namespace wringer::txn {
 
-Coordinator::Coordinator(OpId txn, Parts parts, bool one_by_one)
-    : txn_(txn), way_(Way::kPrepare), one_by_one_(one_by_one) {
+Coordinator::Coordinator(OpId txn, Parts parts)
+    : txn_(txn), way_(Way::kPrepare) {
   for (auto& [group, part] : parts) groups_[group].part = std::move(part);
 }
 
@@ -64,7 +64,6 @@ std::vector<Coordinator::Question> Coordinator::TakeQuestions() {
   std::vector<Question> questions;
   for (auto& [id, group] : groups_) {
     if (outcome_ == Outcome::kOpen) {
-      if (one_by_one_ && Count(Stage::kAsked) > 0) break;
       if (group.stage == Stage::kUnasked) questions.push_back(Ask(id, &group));
       continue;
     }
@@ -144,10 +143,7 @@ void Coordinator::Decide() {
     return;
   }
   if (Count(Stage::kSilent) == 0 || Count(Stage::kAsked) > 0) return;
-  // If a group was never asked, it cannot vote yes, so the abort is certain.
-  const bool certain = Count(Stage::kUnasked) > 0;
-  outcome_ = certain ? Outcome::kAborted : Outcome::kUnknown;
-  if (certain) reason_ = Reason::kRefused;
+  outcome_ = Outcome::kUnknown;
 }
 
 std::vector<GroupId> Coordinator::TakeForgetful() {

@@ -2,7 +2,7 @@
 // and processes the answers. Does no I/O; engine/client/txn_client.h sends the
 // steps.
 //
-//   Coordinator transaction(txn, parts, /*one_by_one=*/false);
+//   Coordinator transaction(txn, parts);
 //   for (auto& question : transaction.TakeQuestions()) Send(question);
 //   ... transaction.OnAnswer(group, fate, result);  // then take again
 //
@@ -50,10 +50,7 @@ class Coordinator {
     Step step;
   };
 
-  // If `one_by_one` is true, asks the groups in ascending order, each after the
-  // previous group has voted yes. This is slower, but it ensures that one of
-  // several conflicting transactions succeeds.
-  Coordinator(OpId txn, Parts parts, bool one_by_one);
+  Coordinator(OpId txn, Parts parts);
   // Finishes a transaction that another coordinator has begun. If `committed`
   // is true, the outcome is already known and is only sent to the groups.
   static Coordinator Ending(OpId txn, const std::vector<GroupId>& groups,
@@ -104,7 +101,6 @@ class Coordinator {
 
   OpId txn_;
   Way way_;
-  bool one_by_one_ = false;
   Outcome outcome_ = Outcome::kOpen;
   Reason reason_ = Reason::kNone;
   std::map<GroupId, Group> groups_;

@@ -1,6 +1,7 @@
 // The locks of the transactions that a group has prepared (step.h), and that
 // wait for their decision. A key has one writer or any number of readers. An
-// operation that conflicts with a lock is refused and does not wait.
+// operation that conflicts with a lock is refused. Transactions then wait for
+// their turn at the leader (engine/replica/locks/lock_queue.h).
 #ifndef WR_ENGINE_TXN_LOCK_TABLE_H_
 #define WR_ENGINE_TXN_LOCK_TABLE_H_
 

@@ -22,9 +22,9 @@ inline constexpr std::size_t kMaxAnswerBytes = 4 << 20;
 
 struct MultiRead {
   std::vector<std::string> keys;  // if empty, [begin, end) is read
-  std::string begin{};
-  std::string end{};           // excluded; empty: no upper bound
-  std::uint32_t limit = 1000;  // maximum number of keys of a range
+  std::string begin{};            // with `keys`: empty, or see lock_request.h
+  std::string end{};              // excluded; empty: no upper bound
+  std::uint32_t limit = 1000;     // maximum number of keys of a range
   // Set when a range moves to another group. The read then returns only the
   // keys that were written or deleted after this log index, because all other
   // keys are already copied. This also works for keys that the group no longer

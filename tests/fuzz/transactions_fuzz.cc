@@ -14,6 +14,7 @@
 #include "engine/shard/ownership.h"
 #include "engine/storage/journal_record.h"
 #include "engine/txn/batch.h"
+#include "engine/txn/lock_request.h"
 #include "engine/txn/multi_read.h"
 #include "engine/txn/record.h"
 #include "tests/fuzz/round_trip.h"
@@ -60,6 +61,9 @@ void DecodeTransaction(unsigned which, Slice bytes) {
       return RoundTrip<txn::BatchResult>(bytes, txn::DecodeBatchResult,
                                          txn::EncodeBatchResult);
     case 2:
+      txn::FindLockRequest(bytes);
+      RoundTrip<txn::LockRequest>(bytes, txn::DecodeLockRequest,
+                                  txn::EncodeLockRequest);
       return RoundTrip<txn::MultiRead>(bytes, txn::DecodeMultiRead,
                                        txn::EncodeMultiRead);
     case 3:

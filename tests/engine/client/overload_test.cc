@@ -147,5 +147,25 @@ TEST_F(OverloadTest, WritesThatWaitForALockDoNotDelayTransactionSteps) {
   EXPECT_EQ(Take().request.command.op, OpId{4});
 }
 
+TEST_F(ClientTest, ARequestForLocksWaitsForHalfOfItsDeadline) {
+  options_.max_attempts = 1;
+  Start();
+  Operation lock;
+  lock.kind = wire::OpKind::kRead;
+  lock.queues = true;
+  client_->Submit(lock);
+  const Nanos wait = options_.attempt_timeout / 4;
+  while (done_.empty()) {
+    const Sent sent = Take();
+    node_.Run([&] { node_.env()->fibers->Sleep(wait); }, wait);
+    Answer(sent, Outcome::kLocked);
+    Wait(kMillisecond);
+  }
+  EXPECT_EQ(done_[0].reason, Outcome::kLocked);
+  EXPECT_GE(done_[0].returned - done_[0].called, options_.deadline / 2);
+  EXPECT_LE(done_[0].returned - done_[0].called,
+            options_.deadline / 2 + 2 * wait);
+}
+
 }  // namespace
 }  // namespace wringer::client

@@ -196,58 +196,38 @@ TEST_F(UpdatesTest, ATransactionInOneGroupIsOneEntryOfItsLog) {
   EXPECT_EQ(groups_.Value("b"), "2");
 }
 
-TEST_F(UpdatesTest, RefusesNewUpdatesWhileManyAreLate) {
-  for (int i = 0; i < 4; ++i) Count({"a"}, "a");
-  for (int i = 0; i < 4; ++i) updates_->Takes(groups_.Execute(groups_.Take()));
-  Idle(kSecond);  // their writes are not answered
-  Count({"b"}, "b");
-  node_.Wait(kMillisecond);
+TEST_F(UpdatesTest, ARestartLocksItsKeysAndKeepsItsAge) {
+  Count({"a"}, "a");
+  std::vector<txn::LockRequest> locks;
+  for (std::uint64_t attempt = 1; attempt <= 3; ++attempt) {
+    const Groups::Asked read = groups_.Take();
+    const auto lock = txn::FindLockRequest(read.operation.value);
+    ASSERT_EQ(lock.has_value(), attempt > 1);
+    if (lock) locks.push_back(*lock);
+    updates_->Takes(groups_.Execute(read));
+    if (attempt < 3) groups_.at[kLow].data["a"].tag = OpId{90 + attempt};
+    updates_->Takes(groups_.Execute(groups_.Take()));
+    Idle(kMillisecond);
+  }
+  EXPECT_EQ(locks[0].age, locks[1].age);
+  EXPECT_LT(locks[0].txn, locks[1].txn);
   ASSERT_EQ(updated_.size(), 1u);
-  EXPECT_EQ(updated_[0].fate, Fate::kFailed);
-  EXPECT_EQ(updated_[0].reason, wire::Outcome::kOverloaded);
-  Work();
-  Count({"b"}, "b");
-  Work();
-  EXPECT_EQ(groups_.Value("a"), "xxxx");
-  EXPECT_EQ(groups_.Value("b"), "x");
+  EXPECT_EQ(updated_[0].fate, Fate::kOk);
+  EXPECT_TRUE(groups_.asked.empty()) << "the commit has released the lock";
 }
 
-TEST_F(UpdatesTest, SlowAttemptsThatConflictFailWhileManyAreOpen) {
+TEST_F(UpdatesTest, AnUpdateThatGivesUpUnlocksItsKeys) {
   Count({"a"}, "a");
-  Work();
-  for (int i = 0; i < 6; ++i) Count({"a"}, "a");
-  for (int i = 0; i < 6; ++i) updates_->Takes(groups_.Execute(groups_.Take()));
-  Idle(200 * kMillisecond);  // their writes wait in a queue
-  Work();
-  // One wins, two fail, and the last three are few enough to restart.
-  ASSERT_EQ(updated_.size(), 7u);
-  EXPECT_EQ(updated_[2].reason, wire::Outcome::kOverloaded);
-  EXPECT_EQ(updated_[3].reason, wire::Outcome::kOverloaded);
-  EXPECT_EQ(groups_.Value("a"), "xxxxx");
-}
-
-TEST_F(UpdatesTest, AfterASlowAttemptRestartsWaitUntilTheQueueIsShort) {
-  Count({"a"}, "a");
-  Work();
-  // Returns how many of the conflicting updates fail.
-  const auto conflict = [this](Nanos queue) {
-    updated_.clear();
-    for (int i = 0; i < 6; ++i) Count({"a"}, "a");
-    for (int i = 0; i < 6; ++i) {
-      updates_->Takes(groups_.Execute(groups_.Take()));
-    }
-    Idle(queue);
-    // Many updates stay open, so that only the latency ends the refusals.
-    std::deque writes = std::exchange(groups_.asked, {});
-    for (int i = 0; i < 4; ++i) Count({"z"}, "z");
-    groups_.asked = std::move(writes);
-    Work();
-    return std::ranges::count(updated_, Fate::kFailed, &UpdateResult::fate);
-  };
-  EXPECT_EQ(conflict(50 * kMillisecond), 0);
-  EXPECT_EQ(conflict(200 * kMillisecond), 5);
-  EXPECT_EQ(conflict(50 * kMillisecond), 5);
-  EXPECT_EQ(conflict(0), 0);
+  updates_->Takes(groups_.Execute(groups_.Take()));
+  groups_.at[kLow].data["a"].tag = OpId{99};
+  updates_->Takes(groups_.Execute(groups_.Take()));
+  Idle(kMillisecond);
+  updates_->Takes(Groups::Refused(groups_.Take(), Outcome::kLocked));
+  ASSERT_EQ(updated_.size(), 1u);
+  EXPECT_EQ(updated_[0].reason, Outcome::kLocked);
+  const auto lock = txn::FindLockRequest(groups_.Take().operation.value);
+  ASSERT_TRUE(lock.has_value());
+  EXPECT_EQ(lock->kind, txn::LockRequest::Kind::kUnlock);
 }
 
 TEST_F(UpdatesTest, UpdatesThatWaitForASilentGroupKeepNobodyOut) {

@@ -57,7 +57,7 @@ const char kKey[] = "k";
 
 class World {
  public:
-  World(std::size_t groups, bool one_by_one, Choices* choices)
+  World(std::size_t groups, Choices* choices)
       : choices_(choices), groups_(groups) {
     Coordinator::Parts parts;
     for (std::uint32_t i = 0; i < groups; ++i) {
@@ -65,7 +65,7 @@ class World {
       parts[ids_.back()].ops = {
           {.kind = Op::Kind::kPut, .op = kTxn, .key = kKey, .value = "new"}};
     }
-    client_.emplace(kTxn, parts, one_by_one);
+    client_.emplace(kTxn, parts);
   }
 
   void Run() {
@@ -207,11 +207,11 @@ struct Found {
   std::string wrong;
 };
 
-Found TryAll(std::size_t groups, bool one_by_one) {
+Found TryAll(std::size_t groups) {
   Found found;
   Choices choices;
   do {
-    World world(groups, one_by_one, &choices);
+    World world(groups, &choices);
     world.Run();
     ++found.runs;
     found.wrong = world.Wrong();
@@ -224,13 +224,13 @@ Found TryAll(std::size_t groups, bool one_by_one) {
 }
 
 TEST(Atomic, TwoGroupsWheneverTheCoordinatorDies) {
-  const Found found = TryAll(2, /*one_by_one=*/false);
+  const Found found = TryAll(2);
   EXPECT_EQ(found.wrong, "");
   EXPECT_GT(found.runs, 1'000u);
 }
 
 TEST(Atomic, ThreeGroupsWheneverTheCoordinatorDies) {
-  const Found found = TryAll(3, /*one_by_one=*/true);
+  const Found found = TryAll(3);
   EXPECT_EQ(found.wrong, "");
   EXPECT_GT(found.runs, 1'000u);
 }
@@ -241,7 +241,7 @@ TEST(Atomic, EachPlantedBugBreaksIt) {
     RunContext context;
     context.mutant_on[std::size_t(mutant)] = true;
     RunContext* const before = SetCurrentRun(&context);
-    const Found found = TryAll(2, /*one_by_one=*/false);
+    const Found found = TryAll(2);
     SetCurrentRun(before);
     EXPECT_NE(found.wrong, "") << Info(mutant).name;
   }

@@ -143,7 +143,7 @@ TEST(Coordinator, DoesNotGuessWhatASilentGroupHasVoted) {
   Coordinator::Parts parts;
   parts[GroupId{2}].ops = {Put("a", "1")};
   parts[GroupId{3}].ops = {Put("b", "1")};
-  Coordinator transaction(OpId{5}, parts, /*one_by_one=*/false);
+  Coordinator transaction(OpId{5}, parts);
   EXPECT_EQ(transaction.TakeQuestions().size(), 2u);
   transaction.OnAnswer(GroupId{2}, Coordinator::Fate::kAnswered, {});
   transaction.OnAnswer(GroupId{3}, Coordinator::Fate::kUnknown, {});
@@ -178,7 +178,7 @@ TEST(Coordinator, AbortsIfAGroupCannotHaveItsPart) {
   Coordinator::Parts parts;
   parts[GroupId{2}].ops = {Put("a", "1")};
   parts[GroupId{3}].ops = {Put("b", "1")};
-  Coordinator transaction(OpId{5}, parts, /*one_by_one=*/false);
+  Coordinator transaction(OpId{5}, parts);
   transaction.TakeQuestions();
   transaction.OnAnswer(GroupId{2}, Coordinator::Fate::kAnswered, {});
   transaction.OnAnswer(GroupId{3}, Coordinator::Fate::kRefused, {});

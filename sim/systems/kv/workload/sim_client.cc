@@ -304,11 +304,9 @@ void SimClient::CallTxn(PlannedOp op) {
         .deadline = options_.client.deadline,
         .first_txn = FirstTxnOf(env_->self, options_.client.incarnation)};
     updates_ = std::make_unique<client::Updates>(
-        client::UpdateOptions{
-            .txn = txn,
-            .isolation = options_.isolation,
-            .read_level = {wire::ReadLevelKind::kStrong, 0},
-            .overload_protection = options_.client.overload_protection},
+        client::UpdateOptions{.txn = txn,
+                              .isolation = options_.isolation,
+                              .read_level = {wire::ReadLevelKind::kStrong, 0}},
         env_, groups);
   }
   if (op.txn.kind == ScriptKind::kLock) {

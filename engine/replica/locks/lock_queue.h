@@ -1,0 +1,96 @@
+// The queue in which conflicting transactions wait at a leader, under the rule
+// wound-wait (Rosenkrantz, Stearns and Lewis, ACM TODS 3(2), 1978).
+//
+// Each key has a queue of transactions, ordered by age. A transaction holds its
+// locks when it is first for all its keys. So a younger one waits, and an older
+// one takes the locks from the holder ("wounds" it), whose `prepare` then gets
+// the vote no. Nobody waits for a younger transaction unless that is prepared,
+// and a prepared one waits for no lock. So there are no deadlocks.
+//
+// These locks last until the transaction is prepared here; the locks of
+// engine/txn/lock_table.h then take over. They are only in the leader's memory.
+// If they are lost, no answer becomes wrong, because a transaction still checks
+// what it has read. So the locks of a silent client can simply expire.
+//
+// This class does no I/O. All times are of the monotonic clock.
+#ifndef WR_ENGINE_REPLICA_LOCKS_LOCK_QUEUE_H_
+#define WR_ENGINE_REPLICA_LOCKS_LOCK_QUEUE_H_
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "engine/base/types.h"
+#include "engine/txn/lock_request.h"
+#include "engine/wire/messages.h"
+
+namespace wringer::replica {
+
+class LockQueue {
+ public:
+  // How long a transaction keeps its place after an answer to its client.
+  static constexpr Nanos kLease = 250 * kMillisecond;
+  // The same while its commit waits in the log.
+  static constexpr Nanos kCommitLease = 1 * kSecond;
+
+  struct Waiter {
+    NodeId from;
+    wire::ClientRequest request{};
+    bool reads = false;    // the request also asks for the values
+    bool granted = false;  // false: it has waited for as long as it may
+  };
+
+  bool empty() const { return entries_.empty(); }
+  // True if Add would keep the number of transactions within `limit`.
+  bool HasRoom(txn::Age age, std::size_t limit) const {
+    return entries_.size() < limit || entries_.contains(age);
+  }
+  // True if a transaction holds the lock of `key`, or waits for it.
+  bool Wanted(const std::string& key) const { return queues_.contains(key); }
+
+  // Queues the transaction, and keeps `waiter` at most until `until`. Replaces
+  // an earlier request of the same transaction, which gets no answer.
+  void Add(const txn::LockRequest& lock, std::vector<std::string> keys,
+           Waiter waiter, Nanos until);
+  void Remove(txn::Age age);
+
+  // Call when a batch or `prepare` with the operation id `op` arrives. Returns
+  // true if its transaction holds its locks.
+  bool OnCommit(OpId op, Nanos now);
+  // Call with its result. After a failure, the transaction keeps its place for
+  // the next attempt.
+  void OnCommitted(OpId op, bool succeeded, Nanos now);
+
+  // Removes expired transactions, and returns the requests to answer now.
+  // `is_free` says whether a transaction could be prepared on a key.
+  std::vector<Waiter> Take(Nanos now,
+                           absl::FunctionRef<bool(const std::string&)> is_free);
+  // When Take has work, if nothing changes. REQUIRES: !empty().
+  Nanos next_due() const { return by_due_.begin()->first; }
+
+ private:
+  struct Entry {
+    OpId txn{};
+    std::vector<std::string> keys;
+    std::optional<Waiter> waiter;
+    Nanos due = 0;  // when the waiter is refused, or else the entry expires
+  };
+
+  bool IsFirst(txn::Age age, const Entry& entry) const;
+  void SetDue(txn::Age age, Entry& entry, Nanos due);
+  Waiter TakeWaiter(txn::Age age, Entry& entry, Nanos now);
+
+  std::map<txn::Age, Entry> entries_;
+  std::map<std::string, std::set<txn::Age>> queues_;  // by key; none is empty
+  std::map<OpId, txn::Age> by_op_;  // for both Entry::txn and Age::op
+  std::set<std::pair<Nanos, txn::Age>> by_due_;
+};
+
+}  // namespace wringer::replica
+
+#endif  // WR_ENGINE_REPLICA_LOCKS_LOCK_QUEUE_H_

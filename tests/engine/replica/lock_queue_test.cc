@@ -1,0 +1,122 @@
+#include "engine/replica/locks/lock_queue.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "engine/base/random.h"
+
+namespace wringer::replica {
+namespace {
+
+using Numbers = std::vector<std::uint32_t>;
+
+// Transaction n is the n-th oldest, and its attempt has the number 100 + n.
+txn::Age AgeOf(std::uint32_t n) { return {.began = n, .op = OpId{n}}; }
+
+void Queue(LockQueue& queue, std::uint32_t n, std::vector<std::string> keys,
+           Nanos until = kSecond) {
+  queue.Add({.age = AgeOf(n), .txn = OpId{100 + n}}, std::move(keys),
+            {.from = NodeId{n}}, until);
+}
+
+Numbers Granted(LockQueue& queue, Nanos now = 0, bool free = true) {
+  Numbers granted;
+  for (const auto& waiter :
+       queue.Take(now, [free](const std::string&) { return free; })) {
+    if (waiter.granted) granted.push_back(waiter.from.value());
+  }
+  return granted;
+}
+
+TEST(LockQueue, YoungerTransactionsWaitInTheOrderOfTheirAge) {
+  LockQueue queue;
+  for (const std::uint32_t n : {3u, 1u, 2u}) Queue(queue, n, {"a"});
+  Queue(queue, 4, {"b"});
+  EXPECT_EQ(Granted(queue), (Numbers{1, 4}));
+  EXPECT_EQ(Granted(queue), Numbers{});
+  queue.OnCommitted(OpId{101}, /*succeeded=*/true, 0);
+  EXPECT_EQ(Granted(queue, 0, /*free=*/false), Numbers{}) << "1 is prepared";
+  EXPECT_EQ(Granted(queue), Numbers{2});
+  queue.Remove(AgeOf(2));
+  EXPECT_EQ(Granted(queue), Numbers{3});
+}
+
+TEST(LockQueue, AnOlderTransactionWoundsTheHolder) {
+  LockQueue queue;
+  Queue(queue, 2, {"a", "b"});
+  EXPECT_EQ(Granted(queue), Numbers{2});
+  Queue(queue, 1, {"b"});
+  EXPECT_EQ(Granted(queue), Numbers{1});
+  EXPECT_FALSE(queue.OnCommit(OpId{102}, 0));
+  EXPECT_TRUE(queue.OnCommit(OpId{101}, 0));
+  EXPECT_TRUE(queue.OnCommit(OpId{1}, 0)) << "as a batch";
+}
+
+TEST(LockQueue, ATransactionKeepsItsPlaceAfterARefusal) {
+  LockQueue queue;
+  Queue(queue, 1, {"a"}, /*until=*/10);
+  Queue(queue, 2, {"a"});
+  const auto refused = queue.Take(10, [](const std::string&) { return false; });
+  ASSERT_EQ(refused.size(), 1u);
+  EXPECT_FALSE(refused[0].granted);
+  EXPECT_EQ(Granted(queue, 20), Numbers{});
+  Queue(queue, 1, {"a"});
+  EXPECT_EQ(Granted(queue, 20), Numbers{1});
+  queue.OnCommitted(OpId{101}, /*succeeded=*/false, 30);
+  EXPECT_EQ(Granted(queue, 30), Numbers{});
+}
+
+TEST(LockQueue, TheLocksOfASilentClientExpire) {
+  LockQueue queue;
+  Queue(queue, 1, {"a"});
+  Queue(queue, 2, {"a"});
+  EXPECT_EQ(Granted(queue), Numbers{1});
+  EXPECT_EQ(queue.next_due(), LockQueue::kLease);
+  EXPECT_EQ(Granted(queue, LockQueue::kLease), Numbers{2});
+  EXPECT_EQ(Granted(queue, 2 * LockQueue::kLease), Numbers{});
+  EXPECT_TRUE(queue.empty());
+  EXPECT_FALSE(queue.Wanted("a"));
+}
+
+// The requests reach three groups in any order. No lock expires here.
+TEST(LockQueue, TransactionsOverSeveralGroupsNeverDeadlock) {
+  constexpr std::uint32_t kTransactions = 12;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    RandomStream random(seed, Purpose("test.lock_queue"));
+    std::array<LockQueue, 3> groups;
+    std::vector<std::pair<std::uint32_t, std::size_t>> unsent;
+    for (std::uint32_t n = 1; n <= kTransactions; ++n) {
+      const std::size_t first = random.Below(3);
+      unsent.insert(unsent.end(), {{n, first}, {n, (first + 1) % 3}});
+    }
+    std::multiset<std::uint32_t> grants;
+    std::uint32_t committed = 0;
+    for (bool progress = true; progress;) {
+      progress = !unsent.empty();
+      if (progress) {
+        std::swap(unsent[random.Below(unsent.size())], unsent.back());
+        Queue(groups[unsent.back().second], unsent.back().first,
+              {random.Below(2) == 0 ? "a" : "b"});
+        unsent.pop_back();
+      }
+      for (LockQueue& group : groups) {
+        for (const std::uint32_t n : Granted(group)) {
+          progress = true;
+          grants.insert(n);
+          if (grants.count(n) < 2) continue;
+          ++committed;
+          for (LockQueue& any : groups) any.Remove(AgeOf(n));
+        }
+      }
+    }
+    ASSERT_EQ(committed, kTransactions) << seed;
+  }
+}
+
+}  // namespace
+}  // namespace wringer::replica
