@@ -16,6 +16,7 @@
 #define WR_ENGINE_ENV_MESSAGE_BUS_H_
 
 #include <string>
+#include <utility>
 
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
@@ -42,6 +43,14 @@ class MessageBus {
   // message leaves only after that time, because a real node would have to
   // finish the work first.
   virtual void Send(NodeId to, std::string bytes) = 0;
+  // True if a message to `to` would wait noticeably behind data that this node
+  // has sent earlier, to any node.
+  virtual bool Backlogged(NodeId /*to*/) const { return false; }
+  // Like Send, but does not wait behind such data, so the message may overtake
+  // earlier ones even with `fifo`. Only for small messages like heartbeats.
+  virtual void SendAhead(NodeId to, std::string bytes) {
+    Send(to, std::move(bytes));
+  }
   // Sets the receiver of messages; null drops them. `receiver` must stay valid
   // until it is replaced.
   virtual void SetReceiver(MessageReceiver* receiver) = 0;

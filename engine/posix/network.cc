@@ -36,6 +36,10 @@ class PosixBus final : public env::MessageBus {
   void Send(NodeId to, std::string bytes) override {
     network_->Send(party_, to, std::move(bytes));
   }
+  bool Backlogged(NodeId) const override { return network_->Backlogged(); }
+  void SendAhead(NodeId to, std::string bytes) override {
+    network_->Send(party_, to, std::move(bytes), /*ahead=*/true);
+  }
   void SetReceiver(env::MessageReceiver* receiver) override {
     network_->parties_[party_] = receiver;
   }
@@ -78,9 +82,11 @@ std::unique_ptr<env::MessageBus> Network::Join(NodeId party) {
 }
 
 void Network::SetPeer(NodeId node, std::string address) {
-  std::unique_ptr<PeerLink>& link = links_[node];
-  if (link != nullptr) return link->set_address(std::move(address));
-  link = std::make_unique<PeerLink>(this, node, std::move(address));
+  for (auto* const links : {&links_, &ahead_links_}) {
+    std::unique_ptr<PeerLink>& link = (*links)[node];
+    if (link == nullptr) link = std::make_unique<PeerLink>(this, node, address);
+    link->set_address(address);
+  }
 }
 
 void Network::SetSecret(Slice lines) {
@@ -89,10 +95,12 @@ void Network::SetSecret(Slice lines) {
     secrets_.emplace_back(absl::StripAsciiWhitespace(line));
   }
   if (secrets_.empty()) secrets_.emplace_back();  // a node without peers
-  for (const auto& [node, link] : links_) {
-    if (!link->connected() || absl::c_linear_search(secrets_, link->secret()))
-      continue;
-    link->Break(absl::UnavailableError("the secret has changed"));
+  for (const auto* const links : {&links_, &ahead_links_}) {
+    for (const auto& [node, link] : *links) {
+      if (!link->connected() || absl::c_linear_search(secrets_, link->secret()))
+        continue;
+      link->Break(absl::UnavailableError("the secret has changed"));
+    }
   }
   for (const auto& link : incoming_) {
     if (!link->secret().empty() &&
@@ -112,15 +120,30 @@ bool Network::connected(NodeId peer) const {
 
 // ---- messages ----
 
-void Network::Send(NodeId from, NodeId to, std::string bytes) {
+// Data for any node counts, because all connections share the network port.
+bool Network::Backlogged() {
+  constexpr std::size_t kNoticeable = 64 << 10;
+  constexpr Nanos kMeasureEvery = 10 * kMillisecond;  // it needs system calls
+  if (loop_->woke() >= measure_backlog_at_) {
+    measure_backlog_at_ = loop_->woke() + kMeasureEvery;
+    backlogged_ = false;
+    for (const auto& [node, link] : links_) {
+      backlogged_ |= link->backlog() > kNoticeable;
+    }
+  }
+  return backlogged_;
+}
+
+void Network::Send(NodeId from, NodeId to, std::string bytes, bool ahead) {
   ++stats_.sent;
   if (HostOf(to) == options_.self) {
     if (local_.empty()) loop_->Post([this] { DeliverLocal(); });
     local_.push_back({from, to, std::move(bytes), loop_->Monotonic()});
     return;
   }
-  const auto link = links_.find(HostOf(to));
-  if (link != links_.end()) {
+  const auto& links = ahead ? ahead_links_ : links_;
+  const auto link = links.find(HostOf(to));
+  if (link != links.end()) {
     link->second->Send(from, to, bytes);
   } else {
     ++stats_.dropped;

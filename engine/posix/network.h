@@ -10,6 +10,9 @@
 // exception are messages from and to clients: they are dropped while the queue
 // is more than half full.
 //
+// SendAhead uses a second connection to the node, which is opened on first use.
+// TCP gives it its own share of the bandwidth.
+//
 // Both sides prove that they know the secret of the cluster before any message
 // is sent or accepted. Messages are encrypted only if NetworkOptions::tls is
 // set.
@@ -121,7 +124,8 @@ class Network {
 
   Network(const NetworkOptions& options, Loop* loop, DiskPool* pool,
           env::Trace* trace);
-  void Send(NodeId from, NodeId to, std::string bytes);
+  void Send(NodeId from, NodeId to, std::string bytes, bool ahead = false);
+  bool Backlogged();
   void DeliverLocal();
   // `arrived`: the message has been at this machine at least since then.
   void Deliver(NodeId from, NodeId to, Slice bytes, Nanos arrived);
@@ -150,6 +154,9 @@ class Network {
   std::deque<LocalMessage> local_;  // between parties of this process
   std::vector<std::string> buffers_;
   std::map<NodeId, std::unique_ptr<PeerLink>> links_;
+  std::map<NodeId, std::unique_ptr<PeerLink>> ahead_links_;
+  bool backlogged_ = false;
+  Nanos measure_backlog_at_ = 0;
   std::vector<std::unique_ptr<IncomingLink>> incoming_;
   std::map<NodeId, Nanos> next_warning_;
   std::unique_ptr<Listener> listener_;

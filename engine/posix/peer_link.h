@@ -52,6 +52,9 @@ class PeerLink final : private SocketUser, private env::TimerTarget {
   // Queues the message. If the queue is full, closes the connection instead.
   void Send(NodeId from, NodeId to, Slice bytes);
   bool connected() const { return state_ == State::kOpen; }
+  // Bytes that an open connection has not sent yet, including those in the
+  // kernel's buffer.
+  std::size_t backlog() const { return connected() ? socket_->backlog() : 0; }
   void set_address(std::string address) { address_ = std::move(address); }
   // The secret with which the connection was opened.
   const std::string& secret() const { return secret_; }

@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -145,6 +146,12 @@ bool Socket::Decrypt(Slice arrived) {
       ::send(fd_, alert.data(), alert.size(), MSG_NOSIGNAL);
   Finish(taken);
   return false;
+}
+
+std::size_t Socket::backlog() const {
+  int queued = 0;
+  if (fd_ < 0 || ::ioctl(fd_, TIOCOUTQ, &queued) != 0) queued = 0;
+  return unsent() + static_cast<std::size_t>(queued);
 }
 
 void Socket::Flush() {

@@ -59,6 +59,9 @@ class Socket final : private Watcher, private TurnEnd {
   std::size_t unsent() const {
     return output_.size() - sent_ + (tls_ ? tls_->output().size() : 0);
   }
+  // The same plus those that it has accepted, but the peer has not
+  // acknowledged. Makes a system call.
+  std::size_t backlog() const;
   // TlsStream::ChannelBinding; empty without TLS. REQUIRES: OnBytes was called.
   std::string ChannelBinding() const {
     return tls_ ? tls_->ChannelBinding() : std::string();

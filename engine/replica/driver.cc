@@ -152,6 +152,18 @@ void Driver::OnTimer(std::uint64_t cookie) {
   if (cookie == kLockTimer) return ServeLockQueue();
   timers_[cookie] = env::TimerId{};
   Give(replication::Timer{.id = static_cast<std::uint8_t>(cookie)});
+  SendUrgentHeartbeats();
+}
+
+// A leader's timer fires at least once for each heartbeat. Only voters can
+// replace the leader.
+void Driver::SendUrgentHeartbeats() {
+  const replication::Status& status = parts_->replicator->status();
+  if (status.role != Role::kLeader) return;
+  for (const NodeId to : status.voters) {
+    if (!parts_->env->bus->Backlogged(to)) continue;
+    if (auto send = parts_->replicator->UrgentHeartbeat(to)) Release(*send);
+  }
 }
 
 void Driver::OnDurable(const log_store::DurableMark& mark) {
@@ -289,7 +301,7 @@ void Driver::SendNow(replication::Send& send) {
                                  .promise = &send.promise});
   }
   parts_->outbox->Send(send.to, wire::FrameKind::kReplication, send.body,
-                       send.also);
+                       send.also, send.urgent);
 }
 
 void Driver::SendNow(replication::Reply& reply) {

@@ -134,6 +134,7 @@ class Driver final : public Host,
   void Fetch(const replication::Fetch& fetch);
   void DropPrefix(LogPosition upto);
   void NoticeRole();
+  void SendUrgentHeartbeats();
   // Lets ServeLockQueue run in a later event, if any transaction is queued.
   void PokeLockQueue(Nanos after = 0);
   void ServeLockQueue();

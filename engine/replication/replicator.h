@@ -281,6 +281,9 @@ struct Send {
   Promise promise;
   // Further receivers of the same message, after `to` and in this order.
   absl::InlinedVector<NodeId, 4> also{};
+  // True if the message is small, shows that this node is alive, and may
+  // overtake earlier ones. It then does not wait behind bulk data.
+  bool urgent = false;
 };
 
 // Answers a ticket with the given reply.
@@ -532,6 +535,12 @@ class Replicator {
   virtual const Status& status() const = 0;
   virtual const Capabilities& capabilities() const = 0;
   virtual ElectionView election() const { return {}; }
+  // A heartbeat for `to` that may overtake the entries before it; nullopt if
+  // `to` needs none. The driver sends it while ordinary heartbeats would wait
+  // behind bulk data. REQUIRES: this replica leads.
+  virtual std::optional<Send> UrgentHeartbeat(NodeId /*to*/) const {
+    return std::nullopt;
+  }
 };
 
 }  // namespace wringer::replication

@@ -24,14 +24,18 @@ class Outbox {
   Incarnation incarnation() const { return incarnation_; }
 
   // Sends to this group's replica or to a client at `to`, and to each node of
-  // `also`. Does not yield.
+  // `also`. An `urgent` frame does not wait behind bulk data, nor do those of
+  // the config service and the failure detector. Does not yield.
   void Send(NodeId to, wire::FrameKind kind, Slice body,
-            absl::Span<const NodeId> also = {}) {
-    SendTo(options_.group, to, kind, body, also);
+            absl::Span<const NodeId> also = {}, bool urgent = false) {
+    SendTo(options_.group, to, kind, body, also, urgent);
   }
   // Sends to the replica of another group.
   void SendTo(GroupId group, NodeId to, wire::FrameKind kind, Slice body,
-              absl::Span<const NodeId> also = {}) {
+              absl::Span<const NodeId> also = {}, bool urgent = false) {
+    urgent |= kind == wire::FrameKind::kConfigRequest ||
+              kind == wire::FrameKind::kConfigReply ||
+              kind == wire::FrameKind::kDetector;
     const Nanos cost = MessageCost(options_.cpu, body.size());
     std::string frame = env_->bus->AcquireBuffer();
     wire::EncodeFrame({.kind = kind,
@@ -42,10 +46,10 @@ class Outbox {
     for (const NodeId next : also) {
       std::string copy = env_->bus->AcquireBuffer();
       copy.assign(frame);
-      Post(to, copy, cost);
+      Post(to, copy, cost, urgent);
       to = next;
     }
-    Post(to, frame, cost);
+    Post(to, frame, cost, urgent);
   }
 
   static Nanos MessageCost(const CpuCosts& cpu, std::size_t bytes) {
@@ -53,8 +57,11 @@ class Outbox {
   }
 
  private:
-  void Post(NodeId to, std::string& frame, Nanos cost) {
+  void Post(NodeId to, std::string& frame, Nanos cost, bool urgent) {
     env_->cpu->Charge(cost);
+    if (urgent && env_->bus->Backlogged(to)) {
+      return env_->bus->SendAhead(to, std::move(frame));
+    }
     env_->bus->Send(to, std::move(frame));
   }
 

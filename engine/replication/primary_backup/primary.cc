@@ -143,6 +143,25 @@ void PrimaryBackup::OnFetched(const Fetched& fetched, Ready& ready) {
   Ship(fetched.peer, progress, /*probe=*/false, ready);
 }
 
+// Only with kUnfenced do backups act on the silence of the primary. The
+// heartbeat names an entry that the backup has, or none during a snapshot.
+std::optional<replication::Send> PrimaryBackup::UrgentHeartbeat(
+    NodeId to) const {
+  const auto it = progress_.find(to);
+  if (pb_.failover != FailoverRule::kUnfenced || it == progress_.end()) {
+    return std::nullopt;
+  }
+  LogPosition prev;
+  if (!it->second.snapshotting) {
+    if (it->second.match < log_.base().index) return std::nullopt;
+    prev = {log_.TermAt(it->second.match), it->second.match};
+  }
+  replication::Send send{
+      .to = to, .body = {}, .promise = MetaPromise(), .urgent = true};
+  Encode({epoch(), Append{prev, safe_, round_, {}}}, &send.body);
+  return send;
+}
+
 void PrimaryBackup::OnHeartbeat(Ready& ready) {
   for (auto& [node, progress] : progress_) {
     progress.relayed = pb_.ship != ShipRule::kStar;

@@ -83,6 +83,7 @@ class PrimaryBackup : public Replicator {
   void Step(const Input& input, Ready& ready) override;
   const Status& status() const override { return status_; }
   const Capabilities& capabilities() const override { return capabilities_; }
+  std::optional<replication::Send> UrgentHeartbeat(NodeId to) const override;
 
   // For tests and the promise oracle.
   const ClusterView& view() const { return view_; }

@@ -131,6 +131,15 @@ void Raft::OnFetched(const Fetched& fetched, Ready& ready) {
   Ship(fetched.peer, progress, /*probe=*/false, ready);
 }
 
+// It names position 0, which every log agrees with.
+std::optional<replication::Send> Raft::UrgentHeartbeat(NodeId to) const {
+  if (!progress_.contains(to)) return std::nullopt;
+  replication::Send send{
+      .to = to, .body = {}, .promise = MetaPromise(), .urgent = true};
+  Encode({term_, Append{{}, commit_, round_, {}}}, &send.body);
+  return send;
+}
+
 void Raft::OnHeartbeat(Ready& ready) {
   ++round_;
   round_sent_at_[round_] = now_.monotonic;

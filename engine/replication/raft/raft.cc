@@ -515,6 +515,7 @@ void Raft::Send(NodeId to, const Message& message, Promise promise,
   replication::Send& send = ready.sends.emplace_back();
   send.to = to;
   send.promise = promise;
+  send.urgent = !leads();  // only a leader sends data
   Encode(message, &send.body);
 }
 

@@ -89,6 +89,7 @@ class Raft : public Replicator {
   const Status& status() const override { return status_; }
   const Capabilities& capabilities() const override { return capabilities_; }
   ElectionView election() const override;
+  std::optional<replication::Send> UrgentHeartbeat(NodeId to) const override;
 
   // For tests and oracles.
   const LogView& log() const { return log_; }

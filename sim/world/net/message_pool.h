@@ -33,6 +33,7 @@ struct Message {
   Message* previous = nullptr;  // on its link
   Message* next = nullptr;      // on its link, or in the free list
   std::uint32_t link = 0;
+  bool ahead = false;  // see env::MessageBus::SendAhead
   SimNetwork* network = nullptr;
 };
 

@@ -34,6 +34,15 @@ void SimBus::Send(NodeId to, std::string bytes) {
   network_->Send(this, to, std::move(bytes));
 }
 
+bool SimBus::Backlogged(NodeId to) const {
+  return !fenced_ && network_->Backlogged(this, to);
+}
+
+void SimBus::SendAhead(NodeId to, std::string bytes) {
+  if (fenced_) return Send(to, std::move(bytes));
+  network_->Send(this, to, std::move(bytes), /*ahead=*/true);
+}
+
 void SimBus::SetReceiver(env::MessageReceiver* receiver) {
   if (!fenced_) receiver_ = receiver;
 }

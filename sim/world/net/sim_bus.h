@@ -30,6 +30,8 @@ class SimBus final : public env::MessageBus {
   // env::MessageBus.
   std::string AcquireBuffer() override;
   void Send(NodeId to, std::string bytes) override;
+  bool Backlogged(NodeId to) const override;
+  void SendAhead(NodeId to, std::string bytes) override;
   void SetReceiver(env::MessageReceiver* receiver) override;
   Nanos Waited() const override;
 

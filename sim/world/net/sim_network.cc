@@ -173,12 +173,13 @@ void SimNetwork::Detach(SimBus* bus) {
 }
 
 [[gnu::always_inline]] inline Nanos SimNetwork::TravelTime(
-    Link& link, std::uint64_t ordinal, Nanos departs, std::size_t bytes) {
+    Link& link, std::uint64_t ordinal, Nanos departs, std::size_t bytes,
+    bool ahead) {
   const Latency& latency = link.model.latency;
   RandomDraw draw(link.latency_key, ordinal);
   Nanos travel = draw.Between(latency.low, latency.high);
   if (latency.tail > 0) travel += draw.Exponential(latency.tail);
-  travel += QueueForBandwidth(link, departs, bytes);
+  if (!ahead) travel += QueueForBandwidth(link, departs, bytes);
   if (!fifo_) travel += Detour(link, ordinal);
   if (!link.faults.empty()) travel += FaultDelay(link, ordinal);
   return travel;
@@ -187,7 +188,7 @@ void SimNetwork::Detach(SimBus* bus) {
 [[gnu::always_inline]] inline void SimNetwork::ScheduleArrival(
     Message* message) {
   Link& link = links_[message->link];
-  if (fifo_) {
+  if (fifo_ && !message->ahead) {
     message->arrives = std::max(message->arrives, link.last_arrival);
     link.last_arrival = message->arrives;
   }
@@ -203,17 +204,16 @@ void SimNetwork::Detach(SimBus* bus) {
                                      .object = message});
 }
 
-[[gnu::always_inline]] inline Message* SimNetwork::Launch(Link& link,
-                                                          std::string&& bytes,
-                                                          Nanos departs,
-                                                          Nanos travel) {
+[[gnu::always_inline]] inline Message* SimNetwork::Launch(
+    Link& link, std::string&& bytes, Nanos departs, Nanos travel, bool ahead) {
   Message* const message = pool_.New(std::move(bytes));
   message->id = next_id_++;
   message->network = this;
   message->link = static_cast<std::uint32_t>(&link - links_.data());
   message->departs = departs;
   message->arrives = departs + travel;
-  message->line_until = std::max(departs, link.line_free);
+  message->line_until = ahead ? departs : std::max(departs, link.line_free);
+  message->ahead = ahead;
   if (link.holds > 0) {
     Hold(message);
   } else {
@@ -223,7 +223,15 @@ void SimNetwork::Detach(SimBus* bus) {
   return message;
 }
 
-void SimNetwork::Send(SimBus* bus, NodeId to, std::string&& bytes) {
+bool SimNetwork::Backlogged(const SimBus* bus, NodeId to) const {
+  constexpr Nanos kNoticeable = 10 * kMillisecond;
+  const std::uint32_t index = LinkIndex(bus->party_, PartyIndex(to));
+  return index != kNoIndex &&
+         std::max(parties_[bus->party_].port_free, links_[index].line_free) >
+             bus->runtime_->busy_until() + kNoticeable;
+}
+
+void SimNetwork::Send(SimBus* bus, NodeId to, std::string&& bytes, bool ahead) {
   const std::uint32_t index = LinkIndex(bus->party_, PartyIndex(to));
   if (index == kNoIndex) {
     ++stats_.misaddressed;
@@ -242,12 +250,12 @@ void SimNetwork::Send(SimBus* bus, NodeId to, std::string&& bytes) {
     CountLost(link, next_id_++, link.cuts > 0 ? "cut" : "loss");
     return;
   }
-  const Nanos departs =
-      LeavePort(link, bus->runtime_->busy_until(), bytes.size());
-  const Nanos travel = TravelTime(link, ordinal, departs, bytes.size());
+  const Nanos ready = bus->runtime_->busy_until();
+  const Nanos departs = ahead ? ready : LeavePort(link, ready, bytes.size());
+  const Nanos travel = TravelTime(link, ordinal, departs, bytes.size(), ahead);
   if (!link.faults.empty()) MaybeCorrupt(link, ordinal, &bytes);
   const bool twice = DrawDuplicate(link, ordinal);
-  const Message* sent = Launch(link, std::move(bytes), departs, travel);
+  const Message* sent = Launch(link, std::move(bytes), departs, travel, ahead);
   if (twice) LaunchCopy(link, *sent, ordinal, departs);
 }
 
@@ -274,6 +282,7 @@ std::uint64_t SimNetwork::Retime(Link& link, std::uint64_t old_rate) {
   for (Message* message = link.in_flight.head(); message != nullptr;
        message = next) {
     next = message->next;
+    if (message->ahead) continue;
     if (message->line_until <= world_->now()) {
       last_arrival = std::max(last_arrival, message->arrives);
       continue;

@@ -170,7 +170,10 @@ class SimNetwork {
   // For SimBus.
   void Attach(SimBus* bus);
   void Detach(SimBus* bus);
-  void Send(SimBus* bus, NodeId to, std::string&& bytes);
+  // A message that is sent `ahead` uses a connection of its own. It is so small
+  // that it needs no bandwidth.
+  void Send(SimBus* bus, NodeId to, std::string&& bytes, bool ahead = false);
+  bool Backlogged(const SimBus* bus, NodeId to) const;
 
   std::uint32_t PartyIndex(NodeId id) const;
   std::uint32_t LinkIndex(std::uint32_t from, std::uint32_t to) const;
@@ -197,7 +200,7 @@ class SimNetwork {
     return free;
   }
   Nanos TravelTime(Link& link, std::uint64_t ordinal, Nanos departs,
-                   std::size_t bytes);
+                   std::size_t bytes, bool ahead = false);
   Nanos QueueForBandwidth(Link& link, Nanos departs, std::size_t bytes) {
     std::uint64_t rate = link.model.bytes_per_second;
     if (!link.faults.empty()) rate = RateUnderFaults(link);
@@ -239,7 +242,8 @@ class SimNetwork {
                         std::uint32_t LinkWorsening::* added,
                         std::uint64_t LinkFaultEffect::* count);
 
-  Message* Launch(Link& link, std::string&& bytes, Nanos departs, Nanos travel);
+  Message* Launch(Link& link, std::string&& bytes, Nanos departs, Nanos travel,
+                  bool ahead = false);
   void LaunchCopy(Link& link, const Message& original, std::uint64_t ordinal,
                   Nanos departs);
   void Hold(Message* message);

@@ -87,6 +87,23 @@ TEST_F(NetworkTest, AConnectionComesBackWhenThePeerDoes) {
   EXPECT_EQ(ear.heard[1], "after");
 }
 
+TEST_F(NetworkTest, AMessageThatIsSentAheadHasItsOwnConnection) {
+  const auto n1 = Make(kN1);
+  const auto n2 = Make(kN2);
+  n1->SetPeer(kN2, n2->listens_on());
+  const auto out = n1->Join(kN1);
+  Ear ear;
+  const auto in = n2->Join(kN2);
+  in->SetReceiver(&ear);
+  out->Send(kN2, "first");
+  RunUntil([&] { return ear.heard.size() == 1; });
+  out->Send(kN2, std::string(500'000, 'b'));
+  EXPECT_TRUE(out->Backlogged(kN2));
+  out->SendAhead(kN2, "heartbeat");
+  RunUntil([&] { return ear.heard.size() == 3 && !out->Backlogged(kN2); });
+  EXPECT_EQ(n1->stats().connects, 2u);
+}
+
 // As a machine that loses power after it has accepted the connection.
 TEST_F(NetworkTest, APeerThatNeverAnswersIsDialledAgain) {
   dial_timeout_ = 200 * kMillisecond;

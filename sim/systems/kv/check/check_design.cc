@@ -202,9 +202,6 @@ void CheckDesign(const Scenario& s, DiagnosticsByPath* diagnostics) {
   CheckWal(s, diagnostics);
   CheckStorage(s, diagnostics);
   CheckConfigGroup(s, diagnostics);
-  if (const InputError late = WhyValuesDelayHeartbeats(s); !late.ok()) {
-    diagnostics->Warning("workload.values", late.message, late.help);
-  }
   design.CheckOptions(s, diagnostics);
 }
 

@@ -4,7 +4,6 @@
 #include <cstdint>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/mul_div.h"
 #include "sim/scenario/names.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 
@@ -47,25 +46,6 @@ InputError NeedsAllItsNodes(const Scenario& s) {
   return {absl::StrCat("model \"", NameOf(Kv(s).replication.model),
                        "\" requires all of its nodes"),
           "use core = \"all\""};
-}
-
-InputError WhyValuesDelayHeartbeats(const Scenario& s) {
-  const Design::Patience patience = DesignOf(s).PatienceOf(s);
-  const std::uint64_t copies = DesignOf(s).CopiesOfAKey(s);
-  if (patience.wait == 0 || copies < 2) return {};
-  const std::uint64_t bytes = s.workload.values.high;
-  const auto duration = [](std::uint64_t sent, std::uint64_t per_second) {
-    return per_second == 0 ? 0 : Nanos(MulDiv(sent, kSecond, per_second));
-  };
-  const Nanos sending =
-      std::max(duration(bytes, s.network.quality.bandwidth),
-               duration(bytes * (copies - 1), s.network.port.value_or(0)));
-  if (2 * sending <= patience.wait) return {};
-  return {absl::StrCat("sending the largest value to the other replicas can "
-                       "delay heartbeats by ",
-                       sending / kMillisecond, " ms, but a leader is replaced ",
-                       "after at most ", patience.wait / kMillisecond, " ms"),
-          absl::StrCat("raise ", patience.key, ", or lower workload.values")};
 }
 
 InputError WhyWritesNeedAll(const Scenario& s) {

@@ -31,11 +31,6 @@ InputError NeedsAllItsNodes(const Scenario& s);
 // timeouts instead.
 void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics);
 
-// Heartbeats wait behind the entries that a leader is sending. Returns an error
-// if the largest value of the workload delays them by more than half of
-// Design::PatienceOf, and ok() otherwise. Ignores `network.links`.
-InputError WhyValuesDelayHeartbeats(const Scenario& s);
-
 // Primary-backup: how long the primary may be silent before it is replaced, and
 // the key that sets this time.
 Design::Patience FailoverTimeoutOf(const Scenario& s);

@@ -891,9 +891,7 @@ Reason WhyClusterUnserved(const Scenario& scenario, const RunResult& result,
     absent = AwayOf(result, members, led, wait, wait.start()).text;
   }
   if (!timeouts.empty() && away.nodes.size() <= 1) absent.clear();
-  const std::string values =
-      led ? "" : WhyValuesDelayHeartbeats(scenario).message;
-  return Told({timeouts, absent, config, values}, suspects, symptom, wait);
+  return Told({timeouts, absent, config}, suspects, symptom, wait);
 }
 
 }  // namespace wringer::sim
