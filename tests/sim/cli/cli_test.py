@@ -196,6 +196,9 @@ class ExitCodes(unittest.TestCase):
         done = wringer("run", ASYNC, "--no-keep", "--set", "run.length=4s",
                        "--set", "workload.mix.put=0",
                        "--set", "workload.mix.multi=500",
+                       # A transaction must be between its read and its commit
+                       # when replication begins to lag.
+                       "--seed", "1",
                        # So that no later transaction replaces the lost values.
                        "--set", "workload.keys.count=2000",
                        "--set", "workload.accounts=500")
