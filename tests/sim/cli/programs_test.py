@@ -274,6 +274,11 @@ class Scenarios(WithPrograms):
         for text in "✓ a checked once", "b not reached in this run", "✗ assertion failed: c n1 at 1 s: the reason":
             self.assertIn(text, said)
 
+    def test_time_passes_while_no_guest_has_a_timer(self):
+        self.run_text(0, 'system = "programs"\nname = "idle"\nrun = { length = "5s", settle = "3s" }\n'
+                      '[[guests]]\nnodes = ["n1"]\nrun = "date +%s > started; mkfifo /tmp/never; read line < /tmp/never"\n'
+                      '[[commands]]\nname = "waited"\nat = "end"\nnode = "n1"\nrun = "test $(($(date +%s) - $(cat started))) -ge 5"\n')
+
     def test_a_node_starts_when_its_dependencies_are_ready(self):
         self.run_text(0, SHELL + 'run = "sleep 3; echo up; sleep 99"\nready = { log = "up" }\n[[guests]]\nnodes = ["n2"]\ndepends_on = ["n1"]\n'
                       'run = "echo WRINGER always $(($(date +%s) > 1704067201)) {node} waited; sleep 99"\n')
