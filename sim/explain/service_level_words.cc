@@ -203,8 +203,7 @@ std::string OutageLimitText(const JudgedRun& run, bool reads, bool held) {
                         limit, ")");
   }
   const Streams streams(run.result);
-  return absl::StrCat(time.to_ns >= streams.end() ? "at least " : "",
-                      ShortDuration(time.length()), " without ",
+  return absl::StrCat(ShortDuration(time.length()), " without ",
                       streams.NameOf(streams.all()[stream]), ", starting at ",
                       ShortDuration(time.from_ns), ", exceeds the limit of ",
                       limit);

@@ -47,6 +47,8 @@ std::optional<reports::Service::Window> OverTimesWithout(
   std::uint64_t judged = 0;
   for (reports::Interval time : TimesWithout(faults, load.to_ns)) {
     time.from_ns = std::max(time.from_ns, load.from_ns);
+    // Calls just before a fault are still in flight when it begins.
+    if (time.to_ns < load.to_ns) time.to_ns -= service.patience();
     if (time.length() <= 0) continue;
     const auto share = service.Available(time, /*by_client=*/false);
     if (!share) continue;
@@ -144,6 +146,18 @@ void JudgeOutage(bool reads, Nanos limit, const RunResult& result,
       unmeasured = Unmeasured::kOutageGoesOn;
     } else if (reads && WritesBlockReads(result, streams, stream, limit)) {
       unmeasured = Unmeasured::kClientsBlocked;
+    }
+  }
+  // Clients go on for a while if the load ends during an outage.
+  const Streams seen(result, result.liveness.clients_stopped);
+  for (std::size_t i = 0; i < seen.all().size(); ++i) {
+    if (seen.all().size() != streams.all().size() ||
+        seen.all()[i].reads != reads)
+      continue;
+    for (const reports::Interval& outage : seen.all()[i].service.outages()) {
+      if (outage.from_ns < streams.end() &&
+          outage.length() > longest.time.length())
+        longest = {outage, i};
     }
   }
   if (longest.time.length() > limit) return Add(rule, false, verdict);

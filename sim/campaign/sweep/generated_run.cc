@@ -213,10 +213,12 @@ bool NeedsRunAsWritten(const Scenario& base) {
          (base.faults != FaultsSpec{} || HasOutcomes(base.expect));
 }
 
+bool HasLimitsToJudge(const Scenario& base) {
+  return HasOutcomes(base.expect) && !base.expect.violation;
+}
+
 bool NeedsEverySeedAsWritten(const Scenario& base) {
-  // An expected violation belongs to the file's seed.
-  return base.faults.random && HasOutcomes(base.expect) &&
-         !base.expect.violation;
+  return base.faults.random && HasLimitsToJudge(base);
 }
 
 Scenario WithRandomFaultsListed(Scenario scenario) {

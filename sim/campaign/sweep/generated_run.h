@@ -26,6 +26,10 @@ ParseResult GenerateRun(const Scenario& base, std::uint64_t seed,
 // judge those, so fuzzing first runs it once as it is written.
 bool NeedsRunAsWritten(const Scenario& base);
 
+// True if that run must keep limits, and so needs all its steps to happen. If a
+// violation is expected, only that counts.
+bool HasLimitsToJudge(const Scenario& base);
+
 // True if one such run is not enough, because the limits apply to random
 // faults.
 bool NeedsEverySeedAsWritten(const Scenario& base);

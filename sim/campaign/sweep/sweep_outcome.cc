@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "sim/campaign/sweep/drawn_run.h"
+#include "sim/campaign/sweep/generated_run.h"
 #include "sim/explain/run_and_judge.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
@@ -27,7 +28,8 @@ std::vector<const ScenarioTally*> TalliesOf(const std::string& file,
   std::vector<const ScenarioTally*> all;
   for (const PlannedScenario& planned : plan.scenarios()) {
     const auto ran = tally.scenarios.find(planned.path);
-    if (planned.file() == file && ran != tally.scenarios.end()) {
+    if ((planned.file() == file || planned.path == file) &&
+        ran != tally.scenarios.end()) {
       all.push_back(&ran->second);
     }
   }
@@ -107,8 +109,12 @@ std::vector<StepCoverage> StepsMissed(const SeedPlan& plan,
                                       const Tally& tally) {
   std::vector<StepCoverage> steps;
   for (const PlannedScenario& planned : plan.scenarios()) {
-    // A single run with a missed step is inconclusive by itself.
-    if (planned.pinned || !planned.as_written.empty()) continue;
+    // Generated runs cannot make up for a step that the limits depend on. Any
+    // other single run with a missed step is inconclusive by itself.
+    const bool as_written = !planned.as_written.empty();
+    if (as_written ? !HasLimitsToJudge(planned.scenario)
+                   : planned.pinned.has_value())
+      continue;
     const auto tallies = TalliesOf(planned.path, plan, tally);
     for (const FaultSpec& fault : planned.scenario.faults.timeline) {
       StepCoverage step{.file = planned.path, .id = fault.id, .reason = ""};
@@ -120,7 +126,8 @@ std::vector<StepCoverage> StepsMissed(const SeedPlan& plan,
         step.happened -= missed->second.runs;
         step.reason = missed->second.reason;
       }
-      if (step.happened < step.runs) steps.push_back(std::move(step));
+      if (step.happened < step.runs && (!as_written || step.happened == 0))
+        steps.push_back(std::move(step));
     }
   }
   return steps;

@@ -285,7 +285,11 @@ void AddOutcomeNotes(const sim::SweepOutcome& o,
   const auto ran = o.tally->scenarios.find(planned.path);
   if (planned.as_written.empty() || ran == o.tally->scenarios.end()) return;
   const sim::ExpectSpec& expect = planned.scenario.expect;
-  const bool passed = ran->second.failed + ran->second.inconclusive == 0;
+  const bool passed =
+      ran->second.failed + ran->second.inconclusive == 0 &&
+      absl::c_none_of(o.steps, [&](const sim::StepCoverage& step) {
+        return step.file == planned.path;
+      });
   const std::string prefix = FilePrefix(o, planned.file());
   std::vector<std::string> limits;
   for (const Slice key : sim::StatedKeys(expect)) {

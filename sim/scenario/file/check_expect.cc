@@ -81,6 +81,13 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
                        "the window is longer than the run",
                        "shorten the window, or raise run.length");
   }
+  if (diagnostics->IsWritten("expect.throughput.window") && e.throughput.min &&
+      e.throughput.window > s.run.length &&
+      !diagnostics->IsWritten("capsule")) {
+    diagnostics->Error("expect.throughput.window",
+                       "the window is longer than the run",
+                       "shorten the window, or raise run.length");
+  }
   if (e.latency.p50 && e.latency.p99 && *e.latency.p50 > *e.latency.p99) {
     diagnostics->Error("expect.latency.p50", "`p50` is greater than `p99`",
                        "lower `p50`, or raise `p99`");

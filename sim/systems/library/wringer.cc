@@ -79,7 +79,7 @@ std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
     if (!failure.empty()) {
       return absl::StrCat("seed ", seed, ": ", failure, "; ", again);
     }
-    if (runs == Runs::kBeforeFuzzing) continue;
+    if (runs == Runs::kBeforeFuzzing && !sim::HasLimitsToJudge(base)) continue;
     for (const auto& [id, why] : record.missed_steps) {
       if (++missed[id] < (only ? 1 : seeds)) continue;
       return absl::StrCat("step \"", id, "\" did not happen in any run: ", why);

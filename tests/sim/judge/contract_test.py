@@ -195,6 +195,24 @@ class Expectations(ContractTest):
         done = self.call("fuzz", keys | {"expect.write_outage": "2500ms"}, "--seeds", 1)
         self.assertIn("expect.write_outage held as written; not judged under generated faults", done.stdout)
 
+    @unittest.skipIf(SYSTEM != "kv", "it needs elections")
+    def test_generated_runs_cannot_make_up_for_a_step_that_a_limit_depends_on(self):
+        late = {"id": "late", "when": {"event": "leader-changed", "count": 2}, "do": "crash", "node": "all", "for": "1500ms"}
+        done = self.call("fuzz", LIGHT_LOAD | {"faults.timeline": [PAUSE, late], "expect.write_outage": "1s"}, "--seeds", 6)
+        self.assertEqual(done.returncode, 4, done.stdout)
+        self.assertNotIn("held as written", done.stdout)
+
+    @unittest.skipIf(SYSTEM != "kv", "it needs an open loop")
+    def test_an_outage_counts_for_as_long_as_clients_saw_it(self):
+        timeline = [{"at": "2500ms", "do": "crash", "node": ["n1", "n2"]}]
+        self.assertEqual(self.run_json({"workload.pace": "open 100/s", "faults.timeline": timeline, "expect.write_outage": "1s"})[0], 1)
+
+    @unittest.skipIf(SYSTEM != "kv", "it needs an open loop")
+    def test_a_call_that_a_fault_interrupts_is_not_outside_faults(self):
+        keys = {"workload.pace": "open 1000/s", "faults.timeline": [{"at": "1s", "do": "crash", "node": "all"}],
+                "expect.availability": {"min": "100%", "outside_faults": True}}
+        self.assertEqual({self.run_json(keys, seed=seed)[0] for seed in range(1, 5)}, {0})
+
     @unittest.skipIf(HAS_GUESTS, "it takes many runs")
     def test_fuzzing_judges_limits_on_random_faults_with_every_seed(self):
         keys = LIGHT_LOAD | {"faults.random.pause": {"weight": 1, "for": "1s"}, "faults.random.gap": "500ms", "expect.latency.max": "500ms"}

@@ -168,13 +168,14 @@ void CheckTimes(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const WorkloadSpec& w = s.workload;
   const auto too_late = [&](Nanos at, const std::string& path) {
     if (at <= s.run.length || diagnostics->IsWritten("capsule")) return false;
-    diagnostics->Warning(
-        path,
-        absl::StrCat(absl::StartsWith(path, "workload.script")
-                         ? "this may never happen"
-                         : "this never happens",
-                     ", because the load ends at ", DurationText(s.run.length)),
-        "raise run.length, or choose an earlier time");
+    const std::string why =
+        ", because the load ends at " + DurationText(s.run.length);
+    constexpr char kHelp[] = "raise run.length, or choose an earlier time";
+    if (absl::StartsWith(path, "workload.script")) {
+      diagnostics->Warning(path, "this may never happen" + why, kHelp);
+    } else {
+      diagnostics->Error(path, "this never happens" + why, kHelp);
+    }
     return true;
   };
   too_late(w.index_at, "workload.index_at");
