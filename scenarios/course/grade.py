@@ -24,7 +24,8 @@ PAUSE = 'do = "pause", node = "leader"'
 
 
 def timeline(faults):
-    return ["--set", "faults.timeline=[" + ", ".join(faults) + "]"]
+    """The steps are optional, because a correct program may have fewer elections than they wait for."""
+    return ["--set", "faults.timeline=[" + ", ".join("{ optional = true," + fault[1:] for fault in faults) + "]"]
 
 
 def at_election(number, after):

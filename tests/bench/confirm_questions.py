@@ -145,13 +145,13 @@ def from_history(path, length):
         figures[f"{kind}_outage"] = max(gaps)
         waits = [min(ended(op, length), length) - op["call"][1] for op in own]
         lost = sum(wait for op, wait in zip(own, waits) if wait > 10 * outage or op["outcome"] != "ok")
-        figures[f"can_{kind}"] = 1e6 * min(
+        figures[f"{kind}_availability"] = 1e6 * min(
             1 - sum(gap for gap in gaps if gap > outage) / (length - start),
             1 - lost / (len({op["client"] for op in ops}) * (length - start)),
             sum(op["outcome"] == "ok" for op in own) / len(own))
     for line in lines:
         if "converged" in line:
-            figures["settles"] = max(0, line["converged"] - line["healed"])
+            figures["convergence_time"] = max(0, line["converged"] - line["healed"])
     if not any("group" in line for line in lines):
         figures["lost_acks"] = lost_writes(by_kind["write"])
     if any(line.get("kind") == "clock-step" for line in lines) and figures.get("lost_acks") is None:

@@ -45,9 +45,13 @@ void DrawOptions(std::uint64_t seed, Scenario* s) {
 void DisableSomeCommands(std::uint64_t seed, Scenario* s) {
   if (s->workload.clients == 0) return;
   Draw draw(seed, SwarmGroup::kOptions, 1);
-  for (CommandSpec& command : s->own.As<ProgramsSpec>().commands) {
-    if (command.at.phase == CommandTime::Phase::kRandom && draw.Percent(30))
-      command.copies = 0;
+  std::vector<CommandSpec>& commands = s->own.As<ProgramsSpec>().commands;
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    if (commands[i].at.phase == CommandTime::Phase::kRandom &&
+        draw.Percent(30) &&
+        !s->source.IsSetting(absl::StrCat("commands.", i, ".copies"))) {
+      commands[i].copies = 0;
+    }
   }
 }
 

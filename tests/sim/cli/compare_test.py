@@ -67,8 +67,8 @@ workload.pace = "closed 20ms"
         self.assertIn("may stop accepting writes", self.answer(quorum, *self.SYNC))
 
     def test_a_recommended_design_is_not_refused_too(self):
-        text = self.answer(['replication.model = "raft"', 'expect.availability.min = "90%"',
-                            self.crash("n3", "2s..3s")], *self.SYNC, seconds=4)
+        text = self.answer(['replication.model = "raft"', self.crash("n3", "2s..3s"),
+                            'expect.availability = { min = "90%", window = "1s", outside_faults = true }'], *self.SYNC, seconds=4)
         self.assertIn("For every, [expect] was not checked in", text)
         self.assertNotIn("every: did not meet", text)
 
@@ -82,7 +82,8 @@ workload.pace = "closed 20ms"
     def test_a_fault_that_never_fired_was_not_tried(self):
         never = self.crash("n3", "1s").replace(
             'at = "500ms"', 'when = { event = "leader-changed", count = 9 }')
-        self.assertIn("Not tested: a crash", self.answer([never], *self.ACK))
+        self.assertIn("the designs cannot be ranked", self.answer([never], *self.ACK))
+        self.assertIn("Not tested: a crash", self.answer([never.replace("do =", "optional = true, do =")], *self.ACK))
 
     def test_a_crash_of_a_node_that_is_down_was_not_tried(self):
         faults = ('faults.timeline = [{ at = "400ms", do = "power-loss", node = "n3", for = "1s" }, '
@@ -382,7 +383,7 @@ class Cases(house.InScratch):
 
     def test_a_design_that_no_fault_hit_does_not_win_without_a_remark(self):
         _, data = compare(self.tiny, "--seeds", "6", "--set", "run.length=600ms", "--best", "write_availability",
-                          "--set", 'faults.timeline.a={at="400ms",do="crash",node="leader",for="100ms"}',
+                          "--set", 'faults.timeline.a={at="400ms",do="crash",node="leader",for="100ms",optional=true}',
                           "--axis", "replication.model=raft,quorum")
         self.assertIn("The faults had no effect on quorum", data["head"])
 
@@ -615,7 +616,7 @@ class Questions(unittest.TestCase):
 
     def test_direct_io_loses_read_ahead_unless_the_engine_reads_ahead(self):
         cells = question("direct-io", "--seeds", "1")
-        rebuilt = {name: median(cell, "settles") for name, cell in cells.items()}
+        rebuilt = {name: median(cell, "convergence_time") for name, cell in cells.items()}
         page_cache = rebuilt["no direct_io, read_ahead 0B"]
         self.assertGreater(rebuilt["direct_io, read_ahead 0B"], 3 * page_cache)
         self.assertLess(3 * rebuilt["direct_io, read_ahead 256KiB"],

@@ -242,7 +242,8 @@ class Swarm(Scenarios):
             return {scenario["commands"][0]["copies"] for scenario in drawn}
         self.assertEqual(copies(self.with_clients()), {0, 1})
         self.assertEqual(copies(self.with_clients("--set", "commands.tidy.copies=1")), {1})
-        self.assertEqual(copies(self.with_clients("--set", "workload.clients=0")), {1})
+        load = self.scenario(more=RandomCommands.COMMAND % "true" + '\n[fuzz]\nvary = ["commands"]')
+        self.assertEqual(copies(tomllib.loads(self.drawn(load, seed)) for seed in range(8, 328, 8)), {1})
 
     def test_some_seeds_have_more_and_slower_clients_unless_either_is_fixed(self):
         def loads(*words):

@@ -215,7 +215,7 @@ class Resume(InScratch):
         self.assertEqual((code, doc["runs"], doc["resumed"]), (0, 133, 130))
 
     def test_the_limit_of_a_run_is_kept_and_a_hang_can_be_replayed(self):
-        self.sweep(self.tiny, "--seeds", "1..1", "--set", "run.length=20s",
+        self.sweep(self.tiny, "--seeds", "1..1", "--set", "run.length=10min",
                    "--run-limit", "1ms", "--worker-memory", "3GiB", "--runs",
                    "0")
         done = self.sweep("--resume", self.latest())

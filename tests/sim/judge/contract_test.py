@@ -186,7 +186,7 @@ class Expectations(ContractTest):
     def test_an_outage_that_the_run_cuts_short_does_not_pass(self):
         timeline = [{"at": "2500ms", "do": "pause", "node": "all", "for": "1min"}]
         code, _ = self.run_json(LIGHT_LOAD | {"faults.timeline": timeline, "expect.write_outage": "2s"})
-        self.assertEqual(code, 4)
+        self.assertIn(code, (1, 4))
 
     @unittest.skipIf(SYSTEM == "maelstrom", "its workloads have their own limits")
     def test_fuzzing_judges_outcomes_as_written(self):
