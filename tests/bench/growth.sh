@@ -7,7 +7,8 @@
 #
 # Each scenario is run under cachegrind at two lengths; the difference of the
 # instructions is divided by that of the events, so that start-up drops out.
-# The runs of the large one are shorter, because it has more events. Exit: 0 if
+# The runs of the large one are shorter, because it has more events. Its final
+# checks would outweigh so short a load, so a comparison stops before them. Exit: 0 if
 # the figure or the ratio is at or under LIMIT, 1 above or without valgrind.
 set -euo pipefail
 
@@ -26,7 +27,7 @@ count() {
   # Not callgrind: it can abort if the timer of the wall limit interrupts a fiber.
   valgrind --tool=cachegrind --cache-sim=no --cachegrind-out-file=/dev/null \
     "$wringer" run "$1" \
-    --no-keep --json --set run.length="$2" --set run.limits.wall=1h \
+    --no-keep --json --set run.length="$2" --set run.limits.wall=1h ${large:+--until "$2"} \
     >"$folder/report" 2>"$folder/log" || code=$?
   events=$(sed -n 's/.*"events":\([0-9]*\).*/\1/p' "$folder/report")
   instructions=$(awk '/I +refs:/ {gsub(",", ""); print $4}' "$folder/log")
