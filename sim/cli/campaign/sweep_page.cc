@@ -149,7 +149,7 @@ std::string SelfTest(const sim::SweepOutcome& o) {
     lines.push_back(absl::StrCat("Not tested: ", gap, "."));
   }
   for (const std::string& problem : CoverageGaps(o)) {
-    lines.push_back(absl::StrCat("Failed: ", problem, "."));
+    lines.push_back(absl::StrCat("Not covered: ", problem, "."));
   }
   for (const std::string& name : o.unstable) {
     lines.push_back(absl::StrCat("Not deterministic: a second run of ", name,
