@@ -54,9 +54,10 @@ std::uint8_t KvInspector::MayViolateAfter(const Scenario& scenario,
   if (TakesData(entry) && absl::c_any_of(Kv(result).silent_losers, hit)) {
     return kAllGuarantees;
   }
-  // A cluster that must stop for lack of data does not promise to have it.
-  if (DamagesDisk(entry.fault.kind) && result.stuck_waived &&
-      !result.converged_after && Kv(result).lost_by_logs) {
+  // A replicated log that must stop for lack of entries does not promise them.
+  if (DesignOf(scenario).facts().has_log && DamagesDisk(entry.fault.kind) &&
+      result.stuck_waived && !result.converged_after &&
+      Kv(result).lost_by_logs) {
     return kDur;
   }
   // A failed sync drops unsynced writes, as a power loss does.
