@@ -2,7 +2,7 @@
 //
 // Reports, traces and scenario files all name nodes through NodeName, so the
 // names belong to the process: they are those of the scenario that it last
-// read, wrote, ran or judged (sim/harness/system/named_nodes.h). They are only
+// read, wrote, ran or judged (sim/scenario/named_nodes.h). They are only
 // text, and no decision of a run depends on them.
 #ifndef WR_ENGINE_BASE_NODE_NAMES_H_
 #define WR_ENGINE_BASE_NODE_NAMES_H_

@@ -19,15 +19,16 @@ ClientOptions Fit(ClientOptions options, bool writes) {
 
 }  // namespace
 
-DirectoryClient::DirectoryClient(ClientOptions options, shard::Table born,
-                                 NextOp next_op, env::Env* env)
+DirectoryClient::DirectoryClient(ClientOptions options,
+                                 shard::Table initial_shards, NextOp next_op,
+                                 env::Env* env)
     : next_op_(std::move(next_op)),
       write_level_(options.register_level),
       deadline_(options.deadline),
       env_(env),
       client_(Fit(std::move(options), next_op_ != nullptr), env, this),
-      born_(std::move(born)),
-      known_(born_) {}
+      initial_shards_(std::move(initial_shards)),
+      known_(initial_shards_) {}
 
 void DirectoryClient::Start() { client_.Start(); }
 
@@ -43,7 +44,7 @@ void DirectoryClient::BeginRead() {
   for (auto& [since, done] : std::exchange(waiting_, {})) {
     readers_.push_back(std::move(done));
   }
-  read_.emplace(known_, &born_);
+  read_.emplace(known_, &initial_shards_);
   SendRead();
 }
 

@@ -35,10 +35,10 @@ class DirectoryClient final : private CompletionSink {
   using NextOp = std::function<OpId()>;
 
   // `options` are the options for a client of group 1. Without `next_op` the
-  // directory is only read, which needs no session. `born` is the initial shard
-  // table of the cluster. `env` must outlive the client.
-  DirectoryClient(ClientOptions options, shard::Table born, NextOp next_op,
-                  env::Env* env);
+  // directory is only read, which needs no session. `initial_shards` is the
+  // initial shard table of the cluster. `env` must outlive the client.
+  DirectoryClient(ClientOptions options, shard::Table initial_shards,
+                  NextOp next_op, env::Env* env);
 
   void Start();
   void OnMessage(NodeId from, Slice bytes) { client_.OnMessage(from, bytes); }
@@ -98,7 +98,7 @@ class DirectoryClient final : private CompletionSink {
   const Nanos deadline_;
   env::Env* const env_;
   Client client_;
-  const shard::Table born_;
+  const shard::Table initial_shards_;
   shard::Directory known_;
   std::optional<shard::Table> forgotten_;
   std::optional<shard::DirectoryRead> read_;

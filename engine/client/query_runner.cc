@@ -54,7 +54,7 @@ void QueryRunner::Begin() {
     return;
   }
   std::vector<GroupId> groups = GroupsToPin();
-  if (groups.empty()) return GoOn();
+  if (groups.empty()) return Advance();
   unread_ = {groups.begin(), groups.end()};
   const std::uint64_t number =
       Mix64(op_.value() + (std::uint64_t{round_} << 56));
@@ -91,14 +91,14 @@ void QueryRunner::OnStep(const Completion& completion) {
   switch (pin_->state()) {
     case txn::Pin::State::kHolds:
     case txn::Pin::State::kReleased:
-      return GoOn();
+      return Advance();
     case txn::Pin::State::kRefused:
     case txn::Pin::State::kBroken:
       // A pin blocks writers, and it fails again and again if a transaction
       // cannot end. So if attempt n of the query fails to pin, do not pin again
       // before attempt 2n. (Snapshot queries pin in every attempt.)
       pin_from_ = 2 * round_;
-      return BeginAnew();
+      return Restart();
     case txn::Pin::State::kProbing:
     case txn::Pin::State::kAsking:
     case txn::Pin::State::kReleasing:
@@ -106,9 +106,9 @@ void QueryRunner::OnStep(const Completion& completion) {
   }
 }
 
-void QueryRunner::BeginAnew() {
+void QueryRunner::Restart() {
   const Nanos pause = PauseForMove(round_);
-  if (Left() <= pause) return Finish(TooLate());
+  if (Left() <= pause) return Finish(DeadlineError());
   if (pin_) {
     pin_->Release();
     SendSteps();
@@ -118,8 +118,8 @@ void QueryRunner::BeginAnew() {
   pause_ = env_->fibers->ArmTimer(pause, this, kPause);
 }
 
-void QueryRunner::GoOn() {
-  if (run_->lost()) return BeginAnew();
+void QueryRunner::Advance() {
+  if (run_->lost()) return Restart();
   const bool read =
       unread_.empty() || run_->done() || WR_MUTANT(kPinReleasedEarly);
   if (pin_ && pin_->state() == txn::Pin::State::kHolds && read) {
@@ -171,7 +171,7 @@ void QueryRunner::OnCompleted(Completion& completion) {
   unread_.erase(GroupId(std::uint32_t(cookie)));
   run_->OnPage(GroupId(std::uint32_t(cookie)), completion.node,
                completion.reply.position, std::move(result));
-  GoOn();
+  Advance();
 }
 
 void QueryRunner::OnRefused(const Completion& completion) {
@@ -191,10 +191,10 @@ void QueryRunner::OnRefused(const Completion& completion) {
       break;
     default:
       return Finish(Left() <= 0
-                        ? TooLate()
+                        ? DeadlineError()
                         : absl::UnavailableError("no response from any group"));
   }
-  BeginAnew();
+  Restart();
 }
 
 namespace {
@@ -206,7 +206,7 @@ std::string AmountText(Nanos limit) {
 
 }  // namespace
 
-absl::Status QueryRunner::TooLate() const {
+absl::Status QueryRunner::DeadlineError() const {
   const Nanos limit = query_.within > 0 ? query_.within : options_.deadline;
   std::string done = "a shard was still moving";
   if (met_locks()) {
@@ -223,7 +223,7 @@ absl::Status QueryRunner::TooLate() const {
 void QueryRunner::OnTimer(std::uint64_t cookie) {
   if (cookie == kDeadline) {
     deadline_ = env::TimerId{};
-    return Finish(TooLate());
+    return Finish(DeadlineError());
   }
   pause_ = env::TimerId{};
   if (run_ == nullptr) return Begin();

@@ -89,12 +89,12 @@ class QueryRunner final : private env::TimerTarget {
   std::vector<GroupId> GroupsToPin() const;
   void SendSteps();
   void OnStep(const Completion& completion);
-  void BeginAnew();
+  void Restart();
   // Sends the next requests, or ends the query if there are none.
-  void GoOn();
+  void Advance();
   void OnRefused(const Completion& completion);
   void Finish(absl::StatusOr<query::Answer> answer);
-  absl::Status TooLate() const;
+  absl::Status DeadlineError() const;
   Nanos Left() const;
 
   const query::Query query_;

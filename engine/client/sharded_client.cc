@@ -36,7 +36,7 @@ ShardedClient::ShardedClient(const ShardedOptions& options, env::Env* env,
   }
   own.group = kClusterGroup;
   own.nodes = options.directory;
-  directory_ = std::make_unique<DirectoryClient>(own, options.born,
+  directory_ = std::make_unique<DirectoryClient>(own, options.initial_shards,
                                                  options.next_op, env);
 }
 
@@ -73,7 +73,7 @@ Client& ShardedClient::LaneOf(GroupId group) const {
 }
 
 const shard::Table& ShardedClient::Table() const {
-  return sharded() ? directory_->table() : options_.born;
+  return sharded() ? directory_->table() : options_.initial_shards;
 }
 
 std::vector<GroupId> ShardedClient::Groups() const {

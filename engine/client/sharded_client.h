@@ -42,7 +42,7 @@ struct ShardedOptions {
   // If empty, the data is not sharded, and `client` names the nodes.
   std::vector<GroupNodes> groups;
   std::vector<NodeId> directory;  // the replicas of group 1, ascending
-  shard::Table born;              // the initial shard table
+  shard::Table initial_shards;    // the initial shard table
   // For clients that change the directory (DirectoryClient).
   DirectoryClient::NextOp next_op;
   // How often the client reads the directory again, because the members of the

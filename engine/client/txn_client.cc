@@ -264,7 +264,7 @@ void TxnClient::OnBatch(std::uint64_t id, Run& run,
   if (completion.fate != Fate::kOk) {
     const bool moved = completion.fate == Fate::kFailed &&
                        completion.reason == Outcome::kWrongShard;
-    if (moved) return BeginAnew(id, run, completion.reason);
+    if (moved) return RestartTransaction(id, run, completion.reason);
     run.result.reason = completion.reason;
     Answer(run, completion.fate);
   } else {
@@ -330,10 +330,10 @@ void TxnClient::Conclude(std::uint64_t id, Run& run) {
   switch (run.coordinator->reason()) {
     case Coordinator::Reason::kLocked:
       WR_MARK(kTxnConflict);
-      return BeginAnew(id, run, Outcome::kLocked);
+      return RestartTransaction(id, run, Outcome::kLocked);
     case Coordinator::Reason::kRefused:
       if (run.result.reason == Outcome::kWrongShard) {
-        return BeginAnew(id, run, Outcome::kWrongShard);
+        return RestartTransaction(id, run, Outcome::kWrongShard);
       }
       return Answer(run, Fate::kFailed);
     case Coordinator::Reason::kNo:
@@ -345,7 +345,7 @@ void TxnClient::Conclude(std::uint64_t id, Run& run) {
   // try again. The leader believed that this client was dead, or others
   // wait for one of the keys (engine/replica/lock_waiters.h).
   if (!run.result.batch.failed)
-    return BeginAnew(id, run, Outcome::kUnavailable);
+    return RestartTransaction(id, run, Outcome::kUnavailable);
   Answer(run, Fate::kOk);
 }
 
@@ -381,7 +381,7 @@ void TxnClient::Answer(Run& run, Fate fate) {
 
 // Retries the transaction in a later event, under a new id. The coordinator of
 // the aborted attempt stays under `id` until all groups know of the abort.
-void TxnClient::BeginAnew(std::uint64_t id, Run& run, Outcome reason) {
+void TxnClient::RestartTransaction(std::uint64_t id, Run& run, Outcome reason) {
   const Nanos left = run.began + options_.deadline - env_->clock->Monotonic();
   const Nanos pause =
       run.once ? 0 : Restart(run.locks, run.result.attempts, reason);

@@ -158,7 +158,7 @@ class TxnClient final : private env::TimerTarget {
               const Completion& completion);
   // Reports the outcome to the caller, or retries the transaction.
   void Conclude(std::uint64_t id, Run& run);
-  void BeginAnew(std::uint64_t id, Run& run, wire::Outcome reason);
+  void RestartTransaction(std::uint64_t id, Run& run, wire::Outcome reason);
   void Answer(Run& run, Fate fate);
   void Collect(Run& run) const;
   void SendForgets();

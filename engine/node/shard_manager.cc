@@ -181,7 +181,7 @@ void ShardManager::Go(std::uint64_t mover) {
     case shard::Step::Kind::kDone:
       return Finish(mover);
     case shard::Step::Kind::kFailed:
-      return BeginAnew(mover);
+      return Restart(mover);
   }
 }
 
@@ -224,12 +224,12 @@ void ShardManager::TakeAnswer(const client::Completion& completion) {
   shard::Mover* const mover = Find(number);
   if (mover->step().kind == shard::Step::Kind::kRead) {
     const auto result = client::ReadResultOf(completion);
-    if (!result.ok()) return BeginAnew(number);
+    if (!result.ok()) return Restart(number);
     mover->OnRead(*result, completion.reply.position.index);
   } else {
     shard::ChangeResult result;
     if (!shard::DecodeChangeResult(completion.reply.value, &result).ok()) {
-      return BeginAnew(number);
+      return Restart(number);
     }
     mover->OnChanged(result, completion.returned - completion.called);
   }
@@ -270,7 +270,7 @@ void ShardManager::Finish(std::uint64_t number) {
 
 // Drops the mover, so that the tasks are read again. If another manager is
 // active, this node has lost leadership and will notice it soon.
-void ShardManager::BeginAnew(std::uint64_t mover) {
+void ShardManager::Restart(std::uint64_t mover) {
   WR_MARK(kShardMoveBegunAnew);
   Log("shard.move_refused", *Find(mover));
   movers_.erase(mover);

@@ -72,7 +72,7 @@ class ShardManager final : public env::MessageReceiver,
   void TakeAnswer(const client::Completion& completion);
   void Publish(std::uint64_t mover);
   void Finish(std::uint64_t mover);
-  void BeginAnew(std::uint64_t mover);
+  void Restart(std::uint64_t mover);
   void Log(Slice event, const shard::Mover& mover) const;
 
   const ShardManagerOptions options_;

@@ -133,7 +133,7 @@ void Run::OnPage(GroupId group, NodeId node, LogPosition at,
     }
     part->totals = totals.Take();
   }
-  GoOn(result, &*part);
+  Advance(result, &*part);
 }
 
 // If the group left out rows of this page, the answer must end before them. So
@@ -149,7 +149,7 @@ void Run::AddRows(PageResult* result, Part* part) {
   part->rows.Limit(std::size_t{query_.select.limit} + 1, kMaxAnswerBytes);
 }
 
-void Run::GoOn(const PageResult& result, Part* part) {
+void Run::Advance(const PageResult& result, Part* part) {
   if (!result.more) {
     part->done = true;
     return;

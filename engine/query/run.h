@@ -103,7 +103,7 @@ class Run {
   bool InOrder() const { return ReadsInOrder(placement_); }
   void Begin(Part* part);
   void AddRows(PageResult* result, Part* part);
-  void GoOn(const PageResult& result, Part* part);
+  void Advance(const PageResult& result, Part* part);
   void MergeRows(Answer* answer);
   // Adds lines to `plan` that name the index each group uses.
   void AddIndexes(std::vector<std::string>* plan) const;

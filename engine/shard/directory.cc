@@ -285,8 +285,8 @@ txn::Batch Directory::ChangeFrom(const Directory& before, OpId op) const {
   return batch;
 }
 
-DirectoryRead::DirectoryRead(Directory known, const Table* born)
-    : directory_(std::move(known)), born_(born) {
+DirectoryRead::DirectoryRead(Directory known, const Table* initial_shards)
+    : directory_(std::move(known)), initial_shards_(initial_shards) {
   Ask(Part::kHead);
 }
 
@@ -317,7 +317,7 @@ absl::StatusOr<bool> DirectoryRead::OnAnswer(
     // No directory is stored any more: group 1 was restored from a backup that
     // is older than the first change. Use the initial table again.
     if (tag == OpId()) {
-      directory_ = Directory(*born_);
+      directory_ = Directory(*initial_shards_);
       return true;
     }
     next_.emplace();

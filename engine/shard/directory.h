@@ -74,7 +74,8 @@ struct Task {
 
 class Directory {
  public:
-  explicit Directory(Table born = {}) : table_(std::move(born)) {}
+  explicit Directory(Table initial_shards = {})
+      : table_(std::move(initial_shards)) {}
 
   const Table& table() const { return table_; }
   // Running tasks come first.
@@ -135,8 +136,8 @@ class Directory {
 // changed.
 class DirectoryRead {
  public:
-  // `born` is the initial table, and must outlive this object.
-  DirectoryRead(Directory known, const Table* born);
+  // `initial_shards` is the initial table, and must outlive this object.
+  DirectoryRead(Directory known, const Table* initial_shards);
 
   // The next read to send.
   const txn::MultiRead& request() const { return request_; }
@@ -156,7 +157,7 @@ class DirectoryRead {
   absl::StatusOr<bool> Finish();
 
   Directory directory_;
-  const Table* born_;
+  const Table* initial_shards_;
   Part part_ = Part::kHead;
   txn::MultiRead request_;
   bool paged_ = false;

@@ -21,9 +21,9 @@ bool IsOwned(const Interval& interval) {
 
 }  // namespace
 
-Ownership::Ownership(const std::vector<KeyRange>& born) {
+Ownership::Ownership(const std::vector<KeyRange>& initial_shards) {
   intervals_[std::string()] = Interval{};
-  for (const KeyRange& range : born) {
+  for (const KeyRange& range : initial_shards) {
     Isolate(range)->holding = Holding::kOwned;
   }
 }

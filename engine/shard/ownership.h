@@ -76,9 +76,9 @@ class Ownership {
  public:
   using Intervals = StringMap<Interval>;  // by first key
 
-  // The group owns `born` since epoch 0; by default all keys.
+  // The group owns `initial_shards` since epoch 0; by default all keys.
   Ownership() : Ownership(std::vector<KeyRange>{KeyRange{}}) {}
-  explicit Ownership(const std::vector<KeyRange>& born);
+  explicit Ownership(const std::vector<KeyRange>& initial_shards);
   // Builds it from stored intervals. REQUIRES: they cover all keys exactly
   // once.
   explicit Ownership(Intervals intervals) : intervals_(std::move(intervals)) {}

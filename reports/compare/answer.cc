@@ -309,7 +309,8 @@ std::vector<Answer> AnswersByLoad(const Comparison& comparison) {
 
 // Names the first measures in which an eligible design is clearly better than
 // `taken`, each with the best such design.
-std::string PriceOf(const Comparison& comparison, const ComparedCell& taken) {
+std::string WriteCostOf(const Comparison& comparison,
+                        const ComparedCell& taken) {
   constexpr std::size_t kNamed = 2;
   std::vector<std::string> prices;
   for (const Measure measure : comparison.best) {
@@ -333,7 +334,7 @@ std::string PriceOf(const Comparison& comparison, const ComparedCell& taken) {
 
 // A design that gives up early has low latencies. So warn if `taken` serves far
 // less than another design, even if the user did not ask for availability, or
-// has excluded that design. Leaves out what PriceOf names.
+// has excluded that design. Leaves out what WriteCostOf names.
 std::string LowAvailabilityOf(const Comparison& comparison,
                               const ComparedCell& taken) {
   constexpr std::int64_t kFarLess = 200'000;  // parts per million
@@ -439,7 +440,7 @@ std::string Headline(const Comparison& comparison) {
     if (cell.name != only) continue;
     absl::StrAppend(&text, LowAvailabilityOf(comparison, cell),
                     UnconfirmedRiskOf(comparison, cell),
-                    PriceOf(comparison, cell));
+                    WriteCostOf(comparison, cell));
   }
   text += DowntimesOf(comparison);
   if (absl::StartsWith(text, "Recommended: ") &&

@@ -47,7 +47,7 @@ struct VerdictLine {
   }
 };
 
-// The result of one rule, for programs: the ids of sim/verdict/rules.
+// The result of one rule, for programs: the ids of sim/scenario/rules.
 struct ReportRule {
   std::string id;      // "liveness/unserved"
   std::string status;  // held, violated, untested or undecided

@@ -93,7 +93,7 @@ struct RunRecord {
   // planned faults fired". Other runs of the campaign may still test the
   // scenario.
   std::string untested;
-  // The rules that applied to the run, by id (sim/verdict/rules). The count is
+  // The rules that applied to the run, by id (sim/scenario/rules). The count is
   // 1 if the run really tested the rule, and 0 otherwise.
   NamedCounts checks;
   NamedCounts assertions;  // the same for the system's other assertions

@@ -5,7 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "sim/verdict/rules/rules.h"
+#include "sim/scenario/rules/rules.h"
 
 namespace wringer::sim {
 namespace {

@@ -97,7 +97,7 @@ wringer_embed(
 add_subdirectory(compare)
 add_subdirectory(deploy)
 add_subdirectory(maelstrom)
-add_subdirectory(program)
+add_subdirectory(crashcheck)
 add_subdirectory(services)
 
 # CLI11 takes seconds to compile: the files that use it become one source.
@@ -110,7 +110,7 @@ wringer_library(
 
 add_executable(wringer wringer.cc)
 target_link_libraries(wringer PRIVATE wringer_options sim_cli_main sim_cli_compare
-  sim_cli_deploy sim_cli_maelstrom sim_cli_program sim_cli_services sim_cli_tools sim_kv sim_programs)
+  sim_cli_deploy sim_cli_maelstrom sim_cli_crashcheck sim_cli_services sim_cli_tools sim_kv sim_programs)
 # The linker keeps the first copy of each template function, such as those of
 # std::string. Without this list it would keep the slow copies of this folder.
 foreach(library engine_replica engine_client engine_storage_lsm sim_disk sim_oracle)

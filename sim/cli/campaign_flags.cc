@@ -61,21 +61,21 @@ void AddOff(CLI::App* app, const char* flag, bool* on, const char* about) {
 
 int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep) {
   if (sweep.last_seed && sweep.seeds_from_commit) {
-    return Complain("--seeds and --seeds-from cannot be combined");
+    return PrintError("--seeds and --seeds-from cannot be combined");
   }
   // A resumed sweep reads its runs from the results directory.
   const bool chooses_runs = sweep.last_seed || sweep.seeds_from_commit ||
                             !sweep.settings.empty() || !sweep.corpus.empty() ||
                             sweep.swarm.beyond || !sweep.swarm.feature.empty();
   if (!sweep.resume.empty() && chooses_runs) {
-    return Complain(
+    return PrintError(
         "--resume uses the sweep's original options: omit --seeds, "
         "--seeds-from, --set, --corpus, --beyond and --feature, or start a new "
         "sweep");
   }
   const bool named = !sweep.scenarios.empty() || sweep.swarm.on;
   if (named == sweep.resume.empty()) return SweepScenarios(common, sweep);
-  return Complain(
+  return PrintError(
       named ? "--resume takes no scenarios" : "sweep requires a scenario",
       "give scenarios or directories, or --resume RESULTS; `fuzz` needs no "
       "scenario");
@@ -296,7 +296,7 @@ int CommandLine::Run() const {
   const std::string seed = EnvironmentValue("WRINGER_SEED");
   if ((asked == nullptr || asked->empty()) && !seed.empty() &&
       !sim::ParseSeed(seed)) {
-    return Complain(absl::StrCat("WRINGER_SEED: ", CheckSeed(seed)));
+    return PrintError(absl::StrCat("WRINGER_SEED: ", CheckSeed(seed)));
   }
   return actions_.at(app->get_name())();
 }

@@ -115,8 +115,8 @@ std::optional<std::string> CapsuleNamed(const CommonOptions& common,
     const std::set<fs::path> folders = FindingsIn(path);
     if (folders.empty()) return name;
     if (folders.size() == 1) return (*folders.begin() / kCapsule).string();
-    Complain(absl::StrCat(name, " has ", folders.size(), " findings"),
-             "specify one of: " + FindingNames(folders));
+    PrintError(absl::StrCat(name, " has ", folders.size(), " findings"),
+               "specify one of: " + FindingNames(folders));
     return std::nullopt;
   }
   for (const std::string& results : sim::ListResults(common.out)) {
@@ -130,12 +130,12 @@ std::optional<std::string> CapsuleNamed(const CommonOptions& common,
   // Only the name of a bucket has neither a directory nor an extension.
   if (name.find_first_of("./") != std::string::npos) return name;
   const std::set<fs::path> latest = FindingsIn(fs::path(common.out) / "latest");
-  Complain(absl::StrCat("\"", name,
-                        "\" is neither a file nor a known failure bucket"),
-           latest.empty()
-               ? absl::StrCat("to list the saved buckets: ls ",
-                              ShellQuoted(common.out), "/*/findings")
-               : "buckets in the latest results: " + FindingNames(latest));
+  PrintError(absl::StrCat("\"", name,
+                          "\" is neither a file nor a known failure bucket"),
+             latest.empty()
+                 ? absl::StrCat("to list the saved buckets: ls ",
+                                ShellQuoted(common.out), "/*/findings")
+                 : "buckets in the latest results: " + FindingNames(latest));
   return std::nullopt;
 }
 

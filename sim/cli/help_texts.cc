@@ -228,7 +228,7 @@ int PrintHelp(const CLI::App& top, const HelpOptions& options) {
         });
     if (command == commands.end()) {
       const std::vector<std::string> names = NamesOf(commands);
-      return Complain(
+      return PrintError(
           absl::StrCat("unknown command \"", options.command, "\""),
           absl::StrCat("known: ", Listed({names.begin(), names.end()})));
     }

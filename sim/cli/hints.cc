@@ -81,29 +81,29 @@ std::string OptionHint(const CLI::App& top, const CLI::App& app,
 
 }  // namespace
 
-int ComplainOf(const CLI::App& top, const std::vector<std::string>& words,
-               const CLI::ParseError& error) {
+int PrintUsageError(const CLI::App& top, const std::vector<std::string>& words,
+                    const CLI::ParseError& error) {
   const CLI::App* app = &top;
   if (!top.get_subcommands().empty()) app = top.get_subcommands().front();
   if (app == &top && !words[0].starts_with('-')) {
-    return Complain(absl::StrCat("unknown command \"", words[0], "\""),
-                    CommandHint(top, words[0]));
+    return PrintError(absl::StrCat("unknown command \"", words[0], "\""),
+                      CommandHint(top, words[0]));
   }
   for (const std::string& word : app->remaining(true)) {
     if (word.size() > 1 && word[0] == '-') {
-      return Complain(
+      return PrintError(
           absl::StrCat("unknown option \"", word, "\" for ", app->get_name()),
           OptionHint(top, *app, word));
     }
   }
   const CLI::Option* const verb = app->get_option_no_throw("verb");
   if (verb != nullptr && verb->get_required() && verb->empty()) {
-    return Complain(absl::StrCat(app->get_name(), " requires a subcommand"),
-                    "one of: " + absl::StrReplaceAll(verb->get_option_text(),
-                                                     {{"|", ", "}}));
+    return PrintError(absl::StrCat(app->get_name(), " requires a subcommand"),
+                      "one of: " + absl::StrReplaceAll(verb->get_option_text(),
+                                                       {{"|", ", "}}));
   }
-  return Complain(error.what(), absl::StrCat("see ", sim::ProgramName(), " ",
-                                             app->get_name(), " --help"));
+  return PrintError(error.what(), absl::StrCat("see ", sim::ProgramName(), " ",
+                                               app->get_name(), " --help"));
 }
 
 }  // namespace wringer::cli

@@ -11,8 +11,8 @@ namespace wringer::cli {
 // CLI11's error messages are written for programmers. This one names the wrong
 // one of `words` and suggests a correction. Returns the exit code.
 // REQUIRES: `words` is not empty.
-int ComplainOf(const CLI::App& top, const std::vector<std::string>& words,
-               const CLI::ParseError& error);
+int PrintUsageError(const CLI::App& top, const std::vector<std::string>& words,
+                    const CLI::ParseError& error);
 
 }  // namespace wringer::cli
 

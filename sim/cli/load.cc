@@ -18,7 +18,7 @@
 
 namespace wringer::cli {
 
-std::optional<sim::Scenario> LoadOrComplain(
+std::optional<sim::Scenario> LoadOrPrintError(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings) {
   sim::ParseResult result = sim::Load(path, settings);
@@ -46,14 +46,15 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
   if (path.empty()) return true;
   std::error_code error;
   if (std::filesystem::is_directory(path, error)) {
-    Complain(absl::StrCat(flag, ": \"", path, "\" is a directory"),
-             "give the path of a file");
+    PrintError(absl::StrCat(flag, ": \"", path, "\" is a directory"),
+               "give the path of a file");
     return false;
   }
   // In `sweep --html *.toml`, the first scenario becomes the value of the flag.
   if (path.ends_with(".toml") && std::filesystem::exists(path, error)) {
-    Complain(absl::StrCat(flag, " would overwrite the scenario \"", path, "\""),
-             absl::StrCat("give the name of the output file after ", flag));
+    PrintError(
+        absl::StrCat(flag, " would overwrite the scenario \"", path, "\""),
+        absl::StrCat("give the name of the output file after ", flag));
     return false;
   }
   // Do not open `path` itself, so that an existing file is kept until the new
@@ -65,8 +66,8 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
                      : std::ofstream(target).is_open();
   if (target != path) std::filesystem::remove(target, error);
   if (writable) return true;
-  Complain(absl::StrCat(flag, ": cannot write \"", path, "\""),
-           "the directory must exist and be writable");
+  PrintError(absl::StrCat(flag, ": cannot write \"", path, "\""),
+             "the directory must exist and be writable");
   return false;
 }
 
@@ -81,8 +82,8 @@ void WarnOfDropped(std::vector<Slice> stated, const sim::ExpectSpec& kept,
 bool MayBeSaved(const std::vector<std::string>& settings) {
   for (const std::string& setting : settings) {
     if (!setting.starts_with("deployment")) continue;
-    Complain("[deployment] has no effect on simulated runs",
-             "omit --set deployment...");
+    PrintError("[deployment] has no effect on simulated runs",
+               "omit --set deployment...");
     return false;
   }
   return true;

@@ -17,7 +17,7 @@ namespace wringer::cli {
 
 // Reads a scenario and applies WithoutPasswords. If the file has errors, prints
 // them and returns nullopt.
-std::optional<sim::Scenario> LoadOrComplain(
+std::optional<sim::Scenario> LoadOrPrintError(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings);
 
@@ -31,8 +31,8 @@ std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
 // may take minutes.
 bool CanWriteTo(const std::string& path, const std::string& flag);
 
-// Campaigns save their settings with their results. Complains and returns false
-// if one of `settings` is for [deployment], because it may be a password.
+// Campaigns save their settings with their results. Prints an error and returns
+// false if one of `settings` is for [deployment], because it may be a password.
 bool MayBeSaved(const std::vector<std::string>& settings);
 
 // Lists the `stated` keys of [expect] that `kept` lacks, after the words `why`.

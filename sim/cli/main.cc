@@ -131,7 +131,7 @@ int Fuzz(const CommonOptions& common, FuzzOptions options) {
     return CheckAndSweep(common, campaign);
   }
   if (campaign.scenarios.size() > 1) {
-    return Complain("--seed repeats one run", "give one scenario, or none");
+    return PrintError("--seed repeats one run", "give one scenario, or none");
   }
   if (options.dump) {
     return ScenarioTool(common, {.verb = "dump",
@@ -315,7 +315,7 @@ int Main(int argc, char** argv, const Extras& extras) {
     Out(text.str());
     return CodeAfterOutput(code);
   } catch (const CLI::ParseError& error) {
-    return Finish(ComplainOf(top, words, error), json);
+    return Finish(PrintUsageError(top, words, error), json);
   }
   return Finish(line.Run(), json);
 }

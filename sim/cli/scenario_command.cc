@@ -62,10 +62,10 @@ int CheckFiles(const CommonOptions& common, const ScenarioOptions& options) {
 int Reference(const ScenarioOptions& options) {
   if (options.paths.empty()) Out(sim::ScenarioReference());
   for (const std::string& name : options.paths) {
-    const sim::System* const system = sim::FindSystem(name);
+    const sim::SystemSchema* const system = sim::FindSchema(name);
     if (system == nullptr) {
-      return Complain(absl::StrCat("unknown system \"", name, "\""),
-                      "known: " + Listed(sim::SystemNames()));
+      return PrintError(absl::StrCat("unknown system \"", name, "\""),
+                        "known: " + Listed(sim::SystemNames()));
     }
     Out(sim::ReferenceOf(*system));
   }
@@ -74,7 +74,7 @@ int Reference(const ScenarioOptions& options) {
 
 int Dump(const CommonOptions& common, const ScenarioOptions& options) {
   for (const std::string& path : options.paths) {
-    auto scenario = LoadOrComplain(common, path, options.settings);
+    auto scenario = LoadOrPrintError(common, path, options.settings);
     if (!scenario) return sim::kUsage;
     if (!options.seed) {
       Out(sim::DumpScenario(*scenario));
@@ -90,11 +90,11 @@ int Dump(const CommonOptions& common, const ScenarioOptions& options) {
 // written out.
 int DumpSwarm(const CommonOptions& common, const ScenarioOptions& options) {
   if (!options.seed) {
-    return Complain("--swarm requires a seed", "add --seed S");
+    return PrintError("--swarm requires a seed", "add --seed S");
   }
   if (options.paths.size() > 1) {
-    return Complain("--swarm takes one base scenario at a time",
-                    "give one file, or none");
+    return PrintError("--swarm takes one base scenario at a time",
+                      "give one file, or none");
   }
   const auto base = LoadSwarmBase(
       common, options.paths.empty() ? "" : options.paths[0], options.settings);
@@ -191,13 +191,14 @@ int List(const CommonOptions& common, const ScenarioOptions& options) {
       options.paths.empty() ? "scenarios" : options.paths[0];
   auto entries = sim::ListScenarios(place);
   if (!entries.ok()) {
-    return Complain(entries.status().message(), sim::kWhereScenariosAre);
+    return PrintError(entries.status().message(), sim::kWhereScenariosAre);
   }
   const auto tags = KeepTagged(options.tags, &*entries);
   if (entries->empty() && !options.tags.empty()) {
-    return Complain(absl::StrCat("no scenario in ", place, " has the tag ",
-                                 absl::StrJoin(options.tags, " and the tag ")),
-                    absl::StrCat("known: ", TagsText(tags)));
+    return PrintError(
+        absl::StrCat("no scenario in ", place, " has the tag ",
+                     absl::StrJoin(options.tags, " and the tag ")),
+        absl::StrCat("known: ", TagsText(tags)));
   }
   if (!options.html.empty()) {
     const absl::Status written = sim::WriteFile(
@@ -231,16 +232,16 @@ int List(const CommonOptions& common, const ScenarioOptions& options) {
 int Format(const ScenarioOptions& options) {
   for (const std::string& path : options.paths) {
     const auto text = sim::ReadFile(path);
-    if (!text.ok()) return Complain(text.status().message());
+    if (!text.ok()) return PrintError(text.status().message());
     const auto formatted = sim::FormatScenario(*text);
     if (!formatted.ok()) {
-      return Complain(formatted.status().message(),
-                      absl::StrCat("run `", sim::ProgramName(),
-                                   " scenario check ", path, "`"));
+      return PrintError(formatted.status().message(),
+                        absl::StrCat("run `", sim::ProgramName(),
+                                     " scenario check ", path, "`"));
     }
     if (*formatted == *text) continue;
     const absl::Status written = sim::WriteFile(path, *formatted);
-    if (!written.ok()) return Complain(written.message());
+    if (!written.ok()) return PrintError(written.message());
     Out(absl::StrCat(path, ": formatted\n"));
   }
   return sim::kHeld;
@@ -252,18 +253,18 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
   const bool speaks_toml = options.verb == "dump" || options.verb == "fmt" ||
                            options.verb == "reference";
   if (common.json && speaks_toml) {
-    return Complain(
+    return PrintError(
         absl::StrCat("scenario ", options.verb, " does not support --json"),
         "`scenario check`, `list` and `schema` write JSON");
   }
   if (options.swarm.on) {
     if (options.verb == "dump") return DumpSwarm(common, options);
-    return Complain("--swarm works only with `scenario dump`");
+    return PrintError("--swarm works only with `scenario dump`");
   }
   const bool wants_paths = options.verb == "check" || options.verb == "dump" ||
                            options.verb == "fmt";
   if (wants_paths && options.paths.empty()) {
-    return Complain(
+    return PrintError(
         absl::StrCat("scenario ", options.verb, " requires a scenario file"),
         "for example scenarios/gallery/async-failover.toml");
   }
@@ -278,7 +279,7 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
   if (options.verb == "reference") return Reference(options);
   const std::vector<Slice> verbs = {"check", "dump",   "list",
                                     "fmt",   "schema", "reference"};
-  return Complain(
+  return PrintError(
       absl::StrCat("unknown scenario subcommand \"", options.verb, "\""),
       DidYouMean(options.verb, verbs, "known: " + Listed(verbs)));
 }

@@ -28,12 +28,12 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
                                    const std::vector<std::string>& settings,
                                    const std::optional<std::uint64_t>& seed) {
   if (path.empty() && !swarm.on) {
-    Complain(absl::StrCat(command, " requires a scenario"),
-             "give a scenario; `fuzz` generates one");
+    PrintError(absl::StrCat(command, " requires a scenario"),
+               "give a scenario; `fuzz` generates one");
     return std::nullopt;
   }
   auto scenario = swarm.on ? LoadSwarmBase(common, path, settings)
-                           : LoadOrComplain(common, path, settings);
+                           : LoadOrPrintError(common, path, settings);
   if (!scenario) return std::nullopt;
   ChosenRun run;
   run.seed = ChooseSeed(seed, *scenario);

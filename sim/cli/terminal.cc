@@ -195,7 +195,7 @@ int CodeAfterOutput(int code) {
   // EPIPE is not an error: the reader closed the pipe on purpose, as `| head`
   // does.
   if (OutError() == 0 || OutError() == EPIPE) return code;
-  Complain(
+  PrintError(
       absl::StrCat("cannot write to stdout: ", std::strerror(OutError())),
       "the output is incomplete; free some space, or redirect it elsewhere");
   return sim::kToolFailed;
@@ -203,7 +203,7 @@ int CodeAfterOutput(int code) {
 
 void Err(Slice text) { WriteToStderr(SafeForTerminal(text, UsesColor())); }
 
-int Complain(Slice message, Slice help) {
+int PrintError(Slice message, Slice help) {
   // A message that ends with its own advice knows better than the caller.
   constexpr Slice kOwnHelp = "\n  = help: ";
   if (const std::size_t at = message.rfind(kOwnHelp); at != Slice::npos) {
@@ -228,7 +228,7 @@ void CatchInterrupts() {
 }
 
 int FailTool(const absl::Status& status) {
-  Complain(status.message());
+  PrintError(status.message());
   return sim::kToolFailed;
 }
 

@@ -70,8 +70,8 @@ void OutHead(const CommonOptions& common, Slice subject, std::uint64_t seed,
 // not a failure.
 int CodeAfterOutput(int code);
 // "error: MESSAGE\n  = help: HELP" on stderr; returns kUsage.
-int Complain(Slice message, Slice help = Slice());
-// Prints the message of `status` like Complain; returns kToolFailed.
+int PrintError(Slice message, Slice help = Slice());
+// Prints the message of `status` like PrintError; returns kToolFailed.
 int FailTool(const absl::Status& status);
 // Prints the diagnostics of a scenario and their summary on stderr.
 void PrintDiagnostics(const CommonOptions& common,

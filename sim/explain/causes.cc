@@ -190,7 +190,7 @@ class SettingSearch {
  public:
   SettingSearch(const JudgedRun& run, Experiments* experiments, Causes* causes)
       : whole_(AsVariant(WithPlannedFaults(run.scenario, run.result.seed))),
-        writes_(PriceOf(run.result).writes),
+        writes_(WriteCostOf(run.result).writes),
         operations_(run.result.metrics.operations.ok),
         experiments_(experiments),
         causes_(causes) {}

@@ -36,7 +36,7 @@ struct Prevention {
   Alternative change;
   // If the change resets one setting to its default: `wal.sync = "none"`.
   std::string needed_setting{};
-  Price price{};
+  WriteCost price{};
   std::uint64_t clients = 0;  // if it was also tested with more clients
 };
 

@@ -43,8 +43,8 @@ Trial DecodeTrial(Slice bytes) {
 
 }  // namespace
 
-Price PriceOf(const RunResult& result) {
-  Price price;
+WriteCost WriteCostOf(const RunResult& result) {
+  WriteCost price;
   std::vector<Nanos> writes;
   for (const reports::Operation& op : result.history.ops()) {
     if (op.WriteAcknowledged()) writes.push_back(op.return_ns - op.call_ns);
@@ -78,7 +78,7 @@ Nanos LeastOutage(const RunResult& result, const Incident& incident) {
   constexpr Nanos kLongOutage = kSecond;
   if (!incident.waited_from || incident.id == Info(Rule::kExpectLag).id)
     return 0;
-  const Nanos outage = PriceOf(result).outage;
+  const Nanos outage = WriteCostOf(result).outage;
   return outage >= kLongOutage ? outage / 2 : 0;
 }
 
@@ -121,7 +121,7 @@ Trial Experiments::RunOne(const Scenario& scenario) const {
   const auto violated = [](const reports::CheckResult& check) {
     return check.status == reports::CheckStatus::kViolated;
   };
-  const Price price = PriceOf(*result);
+  const WriteCost price = WriteCostOf(*result);
   const bool shows = Shows(*result, verdict);
   Trial trial{TrialFigures{
       .shows = shows && price.outage >= LeastOutage(run_.result, incident_),

@@ -16,14 +16,14 @@
 namespace wringer::sim {
 
 // What a design costs its clients.
-struct Price {
+struct WriteCost {
   Nanos write = 0;           // median write latency
   Nanos outage = 0;          // the longest time without a write
   std::uint64_t writes = 0;  // acknowledged
   bool has_leader = false;
   bool lost_leader = false;  // a leader's term ended during the load
 };
-Price PriceOf(const RunResult& result);
+WriteCost WriteCostOf(const RunResult& result);
 
 // If the incident is a long outage, a variant shows it only if its own outage
 // is at least this long: half as long. Otherwise 0. A limit that is just missed
@@ -38,7 +38,7 @@ struct TrialFigures {
   bool all_checks_hold = false;  // even those that the design need not pass
   std::uint64_t events = 0;
   std::uint64_t operations = 0;  // successful
-  Price price{};
+  WriteCost price{};
 };
 
 // The result of one experiment.

@@ -78,7 +78,7 @@ void AddEvidence(const JudgedRun& run, const RuleResult& broken,
     incident->at = result.halts[broken.evidence].at;
   } else if (broken.rule == Rule::kAvailable ||
              broken.rule == Rule::kRecoversInTime ||
-             broken.rule == Rule::kCarriesLoad) {
+             broken.rule == Rule::kMetastable) {
     const auto& time = result.liveness.outages[broken.evidence].time;
     waited(time.from_ns, time.length());
   } else if (broken.rule == Rule::kExpectAvailability &&

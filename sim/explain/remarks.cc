@@ -52,7 +52,8 @@ void TellSinglePointOfFailure(const JudgedRun& run, Lines* lines) {
   if (absl::c_none_of(run.result.ledger.entries(), stops_replica)) return;
   const System& system = SystemOf(run.scenario);
   for (const bool reads : {true, false}) {
-    const settings::InputError why = system.WhyOneStops(run.scenario, reads);
+    const settings::InputError why =
+        system.SinglePointOfFailure(run.scenario, reads);
     if (why.ok()) continue;
     Tell(LineSign::kNeutral,
          reads ? "reads need every node" : "writes need every node",

@@ -12,11 +12,11 @@
 #include "reports/report/check_labels.h"
 #include "reports/report/figures.h"
 #include "sim/explain/explainer.h"
-#include "sim/explain/liveness_words.h"
+#include "sim/explain/liveness_messages.h"
 #include "sim/explain/oracle_words.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/service_level_words.h"
-#include "sim/verdict/rules/guarantees.h"
+#include "sim/scenario/rules/guarantees.h"
 #include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {

@@ -10,7 +10,7 @@
 
 #include "engine/base/group.h"
 #include "engine/base/types.h"
-#include "sim/verdict/rules/rules.h"
+#include "sim/scenario/rules/rules.h"
 
 namespace wringer::sim {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "engine/base/types.h"
-#include "sim/verdict/rules/rules.h"
+#include "sim/scenario/rules/rules.h"
 
 namespace wringer::sim {
 

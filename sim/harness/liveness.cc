@@ -51,14 +51,14 @@ Liveness::Liveness(Testbed* testbed, Deployment* deployment)
   facts_.recovery_setting = policy_.setting;
 }
 
-void Liveness::Look() {
-  if (!stopped_) periods_.Look();
+void Liveness::Poll() {
+  if (!stopped_) periods_.Poll();
 }
 
 // ---- the stages in which the clients keep running ----
 
 void Liveness::BeginStage() {
-  Look();
+  Poll();
   stage_began_ = next_stage_look_ = now();
   served_ = false;
   // If nothing has happened lately, the last calls of the load count, too.
@@ -196,7 +196,7 @@ void Liveness::RunUnderPermanentFaults() {
   for (const Stream& stream : doubtful) {
     std::optional<Unanswered> unanswered = patient->Ask(stream);
     if (!unanswered) continue;
-    periods_.Look();  // more nodes may have failed meanwhile
+    periods_.Poll();  // more nodes may have failed meanwhile
     if (const auto waiver = periods_.current().required.WaiverOf(stream)) {
       unanswered->waived = Waived{*waiver};
     }

@@ -29,7 +29,7 @@ class Liveness {
   Liveness(Testbed* testbed, Deployment* deployment);
 
   // Call it at every look from the start of the load on.
-  void Look();
+  void Poll();
 
   // The stage with the permanent faults; does nothing if there are none.
   void RunUnderPermanentFaults();

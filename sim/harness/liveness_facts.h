@@ -11,7 +11,7 @@
 
 #include "engine/base/types.h"
 #include "reports/stats/availability.h"
-#include "sim/verdict/rules/rules.h"
+#include "sim/scenario/rules/rules.h"
 
 namespace wringer::sim {
 

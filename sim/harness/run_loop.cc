@@ -47,7 +47,7 @@ bool RunLoop::RunUntil(Nanos deadline, absl::FunctionRef<bool()> done,
     if (stop_ == StopReason::kQuiet || stop_ == StopReason::kDeadlock) {
       world_->IdleUntil(next);
     }
-    on_look_();
+    on_poll_();
     if (stop_ == StopReason::kEventLimit) cut_short_ = RunEnd::kEventLimit;
   }
   return !over();

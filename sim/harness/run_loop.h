@@ -24,7 +24,7 @@ class RunLoop {
       : world_(world), options_(*options) {}
 
   // `look` is called at every look, and must not change the run.
-  void set_on_look(std::function<void()> look) { on_look_ = std::move(look); }
+  void set_on_poll(std::function<void()> look) { on_poll_ = std::move(look); }
   // Call it when the load begins: RunOptions::until counts from now.
   void StartLoad();
 
@@ -60,7 +60,7 @@ class RunLoop {
 
   World* const world_;
   const RunOptions& options_;
-  std::function<void()> on_look_;
+  std::function<void()> on_poll_;
   std::optional<Nanos> until_;  // in the world's time
   std::optional<RunEnd> cut_short_;
   StopReason stop_ = StopReason::kDeadline;

@@ -5,8 +5,8 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
-#include "sim/harness/system/named_nodes.h"
 #include "sim/harness/system/system.h"
+#include "sim/scenario/named_nodes.h"
 #include "sim/scenario/names.h"
 #include "sim/world/fault/fault_plan.h"
 #include "sim/world/fault/node_disk.h"
@@ -132,7 +132,7 @@ absl::Status Runner::RunWithIntervention(const Intervention& intervention,
   driver_->Withdraw(intervention.omitted);
   WR_RETURN_IF_ERROR(Boot());
   Nanos next = intervention.at;
-  on_look_ = [&, intervened = false]() mutable {
+  on_poll_ = [&, intervened = false]() mutable {
     const Nanos now = world_.scenario_now();
     if (now < next) return;
     next = now + kSample;
@@ -147,7 +147,7 @@ absl::Status Runner::RunWithIntervention(const Intervention& intervention,
   };
   if (!loop_.over()) RunLoad(scenario_.run.length);
   if (!loop_.over()) RunLivenessPhase();
-  on_look_ = nullptr;
+  on_poll_ = nullptr;
   if (liveness_) liveness_->StopClients();
   return Collect();
 }
@@ -175,7 +175,7 @@ absl::Status Runner::Deploy() {
       options_.trace_sink(line);
     });
   }
-  loop_.set_on_look([this] { Look(); });
+  loop_.set_on_poll([this] { Poll(); });
   WR_ASSIGN_OR_RETURN(deployment_, SystemOf(scenario_).Deploy(&testbed_));
   driver_ = std::make_unique<FaultDriver>(
       &deployment_->nodes(), testbed_.plan,
@@ -185,12 +185,12 @@ absl::Status Runner::Deploy() {
   return absl::OkStatus();
 }
 
-void Runner::Look() {
+void Runner::Poll() {
   deployment_->Observe();
   driver_->CheckCommands();
   if (!liveness_) return;
-  if (on_look_) on_look_();
-  liveness_->Look();
+  if (on_poll_) on_poll_();
+  liveness_->Poll();
 }
 
 // A system that does not start without any fault points to a mistake in the
@@ -248,7 +248,7 @@ LoadWork Runner::WorkSoFar() const {
 void Runner::RunLoad(Nanos length) {
   const LoadWork first = WorkSoFar();
   BeginLoad();
-  liveness_->Look();
+  liveness_->Poll();
   deployment_->workload().Start();
   const Nanos end = result_.load_began + length;
   const bool serves = loop_.RunUntil(end, [&] {

@@ -65,7 +65,7 @@ class Runner {
   void BeginLoad();
   void RunLoad(Nanos length);
   void RunLivenessPhase();
-  void Look();
+  void Poll();
   LoadWork WorkSoFar() const;
   absl::Status Collect();
 
@@ -81,7 +81,7 @@ class Runner {
   std::unique_ptr<Deployment> deployment_;
   std::unique_ptr<FaultDriver> driver_;
   std::optional<Liveness> liveness_;  // from the start of the load on
-  std::function<void()> on_look_;     // for an intervention
+  std::function<void()> on_poll_;     // for an intervention
 };
 
 }  // namespace wringer::sim

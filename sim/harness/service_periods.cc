@@ -11,7 +11,7 @@ constexpr Nanos kRequirementInterval = 100 * kMillisecond;
 
 }  // namespace
 
-void ServicePeriods::Look() {
+void ServicePeriods::Poll() {
   const Nanos now = testbed_.world.scenario_now();
   if (!periods_.empty()) periods_.back().time.to_ns = now;
   const std::uint64_t changes = testbed_.driver->changes();

@@ -26,11 +26,11 @@ class ServicePeriods {
 
   // Extends the last period to now, or begins a new one. Changes nothing in the
   // run.
-  void Look();
+  void Poll();
   // Begins a new period, because the runner has restarted nodes.
   void NoteRestart();
 
-  // Never empty after the first Look.
+  // Never empty after the first Poll.
   const std::vector<Period>& all() const { return periods_; }
   const Period& current() const { return periods_.back(); }
   Nanos calm_since() const { return calm_since_; }  // see FaultState

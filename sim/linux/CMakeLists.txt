@@ -84,31 +84,31 @@ wringer_library(
 wringer_library(
   sim_guest
   SOURCES
-    calls/aio_calls.cc
-    calls/call_data.cc
-    calls/calls.cc
-    calls/container_calls.cc
-    calls/file_calls.cc
-    calls/futex_calls.cc
-    calls/internet_socket.cc
-    calls/ioctl_calls.cc
-    calls/machine_calls.cc
-    calls/netlink_socket.cc
-    calls/network_interfaces.cc
-    calls/path_tracking.cc
-    calls/poll_calls.cc
-    calls/privileged_calls.cc
-    calls/proc_files.cc
-    calls/process_calls.cc
-    calls/signal_calls.cc
-    calls/socket.cc
-    calls/socket_calls.cc
-    calls/stat_calls.cc
-    calls/system_files.cc
-    calls/tcp_socket.cc
-    calls/time_calls.cc
-    calls/transfer_calls.cc
-    calls/udp_socket.cc
+    syscalls/aio_calls.cc
+    syscalls/call_data.cc
+    syscalls/calls.cc
+    syscalls/container_calls.cc
+    syscalls/file_calls.cc
+    syscalls/futex_calls.cc
+    syscalls/internet_socket.cc
+    syscalls/ioctl_calls.cc
+    syscalls/machine_calls.cc
+    syscalls/netlink_socket.cc
+    syscalls/network_interfaces.cc
+    syscalls/path_tracking.cc
+    syscalls/poll_calls.cc
+    syscalls/privileged_calls.cc
+    syscalls/proc_files.cc
+    syscalls/process_calls.cc
+    syscalls/signal_calls.cc
+    syscalls/socket.cc
+    syscalls/socket_calls.cc
+    syscalls/stat_calls.cc
+    syscalls/system_files.cc
+    syscalls/tcp_socket.cc
+    syscalls/time_calls.cc
+    syscalls/transfer_calls.cc
+    syscalls/udp_socket.cc
     supervisor/node_storage.cc
     supervisor/supervisor.cc
     ${python_client_source}

@@ -57,7 +57,7 @@ std::string ReadInput() {
   return text;
 }
 
-int Complain(const std::string& message) {
+int PrintError(const std::string& message) {
   std::fputs(message.c_str(), stderr);
   return sim::kUsage;
 }
@@ -129,7 +129,7 @@ sim::Verdict JudgeForPage(const sim::RunResult& result,
 int Answer(const Request& request) {
   sim::ParseResult parsed = sim::ParseScenario(ReadInput(), request.name,
                                                {.settings = request.settings});
-  if (!parsed.ok()) return Complain(sim::Render(parsed.diagnostics));
+  if (!parsed.ok()) return PrintError(sim::Render(parsed.diagnostics));
   if (!request.expect) parsed.scenario->expect = {};
   sim::RunOptions options;
   options.seed = request.seed;
@@ -140,7 +140,7 @@ int Answer(const Request& request) {
   if (scene) options.run_observers.push_back(&recorder);
   const auto result = sim::Run(*parsed.scenario, options);
   if (!result.ok()) {
-    return Complain(absl::StrCat("error: ", result.status().message(), "\n"));
+    return PrintError(absl::StrCat("error: ", result.status().message(), "\n"));
   }
   const sim::Verdict verdict = request.format == "page" && !request.expect
                                    ? JudgeForPage(*result, &*parsed.scenario)
@@ -157,7 +157,7 @@ int Answer(const Request& request) {
 int AnswerWords(const std::vector<std::string>& words) {
   const auto seed = words.size() < 3 ? std::nullopt : sim::ParseSeed(words[2]);
   if (!seed) {
-    return Complain(
+    return PrintError(
         "usage: playground_program FORMAT NAME SEED [--no-expect] "
         "[KEY=VALUE]...\n");
   }

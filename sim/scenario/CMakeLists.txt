@@ -1,8 +1,9 @@
+add_subdirectory(rules)
+
 add_compile_options(${WR_RARE_FLAGS})
 
 # The plain data stands at the top; `schema/` is the table of the format, on top
-# of engine/settings. `file/` turns text into scenarios and back; what depends on the system under test it asks
-# sim/harness/system.
+# of engine/settings. `file/` turns text into scenarios and back.
 wringer_library(
   sim_scenario_format
   SOURCES
@@ -12,6 +13,7 @@ wringer_library(
     regions.cc
     scenario.cc
     source.cc
+    system_schema.cc
     expect_spec.cc
     schema/codecs_file.cc
     schema/codecs_load.cc
@@ -26,6 +28,7 @@ wringer_library(
     check/load_changes.cc check/target.cc
   HEADERS
     cluster_spec.h
+    named_nodes.h
     own_part.h
     fault_kind.h
     fault_spec.h
@@ -65,5 +68,4 @@ wringer_library(
     file/scenario_folder.h
   DEPS
     engine_base
-    sim_scenario_format
-    sim_system)
+    sim_scenario_format)

@@ -7,7 +7,7 @@
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
 #include "engine/settings/enum_names.h"
-#include "sim/verdict/rules/rules.h"
+#include "sim/scenario/rules/rules.h"
 
 namespace wringer::settings {
 

@@ -1,5 +1,3 @@
-add_subdirectory(rules)
-
 add_compile_options(${WR_RARE_FLAGS})
 
 wringer_library(

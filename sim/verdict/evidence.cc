@@ -9,10 +9,10 @@
 #include "reports/history/exchanges.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
+#include "sim/scenario/rules/guarantees.h"
 #include "sim/verdict/inspector.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
-#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {

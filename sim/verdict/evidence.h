@@ -31,7 +31,7 @@ struct LoadCounts {
 LoadCounts CountLoad(const RunResult& result);
 
 // The guarantees that the design may violate under the faults of the run, as
-// bits of Guarantee (sim/verdict/rules/guarantees.h).
+// bits of Guarantee (sim/scenario/rules/guarantees.h).
 std::uint8_t WaivedGuarantees(const Scenario& scenario,
                               const RunResult& result);
 // Some faults allow violations that the design must not show without faults.

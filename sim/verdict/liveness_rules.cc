@@ -5,7 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "sim/harness/experiments.h"
-#include "sim/verdict/rules/guarantees.h"
+#include "sim/scenario/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {
@@ -153,8 +153,8 @@ class LivenessRules {
         absl::c_any_of(result_.ledger.entries(),
                        [](const LedgerEntry& entry) { return entry.fired; });
     if (!outage.remains_without.empty()) return Rule::kAvailable;
-    if (outage.kind != Outage::Kind::kDown) return Rule::kCarriesLoad;
-    if (outage.open && (disturbed || outage.waiver)) return Rule::kCarriesLoad;
+    if (outage.kind != Outage::Kind::kDown) return Rule::kMetastable;
+    if (outage.open && (disturbed || outage.waiver)) return Rule::kMetastable;
     return outage.follows_fault && !outage.waiver ? Rule::kRecoversInTime
                                                   : Rule::kAvailable;
   }
@@ -181,12 +181,12 @@ class LivenessRules {
   }
 
   void JudgeOutages() {
-    bool broken = AddOutages(Rule::kCarriesLoad);
+    bool broken = AddOutages(Rule::kMetastable);
     const auto fired = [](const LedgerEntry& entry) { return entry.fired; };
-    if (verdict_->Find(Rule::kCarriesLoad) == nullptr && facts_.probed &&
+    if (verdict_->Find(Rule::kMetastable) == nullptr && facts_.probed &&
         facts_.unanswered.empty() && facts_.unready.empty() &&
         absl::c_any_of(result_.ledger.entries(), fired)) {
-      Add(Rule::kCarriesLoad, facts_.rate_measured ? kHeld : kUntested, {},
+      Add(Rule::kMetastable, facts_.rate_measured ? kHeld : kUntested, {},
           kNoEvidence);
     }
     broken |= AddOutages(Rule::kRecoversInTime);
@@ -244,10 +244,10 @@ class LivenessRules {
     Recovery worst = Recovery::kRecovered;
     for (const RuleResult& result : verdict_->rules) {
       const bool of_phase = result.rule == Rule::kServes ||
-                            result.rule == Rule::kCarriesLoad ||
+                            result.rule == Rule::kMetastable ||
                             result.rule == Rule::kNodesRecover;
       const bool unmeasured =
-          result.rule == Rule::kCarriesLoad && result.evidence == kNoEvidence;
+          result.rule == Rule::kMetastable && result.evidence == kNoEvidence;
       if (!of_phase || result.status == kHeld || unmeasured) continue;
       worst = std::max(worst, result.status != kViolated ? Recovery::kOverloaded
                               : result.waiver ? Recovery::kNotRequired

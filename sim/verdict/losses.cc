@@ -9,9 +9,9 @@
 #include "reports/check/lost_acks.h"
 #include "reports/history/describe.h"
 #include "sim/scenario/names.h"
+#include "sim/scenario/rules/guarantees.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/inspector.h"
-#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {

@@ -11,10 +11,10 @@
 #include "reports/exchanges/check_exchanges.h"
 #include "reports/transactions/transactions.h"
 #include "sim/harness/system/system.h"
+#include "sim/scenario/rules/guarantees.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/inspector.h"
 #include "sim/verdict/losses.h"
-#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {

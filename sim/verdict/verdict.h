@@ -1,5 +1,5 @@
 // The verdict on a run, as data: one result for each rule that applied to it
-// (sim/verdict/rules), and the violations among them. It has no sentences of
+// (sim/scenario/rules), and the violations among them. It has no sentences of
 // its own; sim/explain makes them afterwards.
 #ifndef WR_SIM_VERDICT_VERDICT_H_
 #define WR_SIM_VERDICT_VERDICT_H_
@@ -12,9 +12,9 @@
 
 #include "reports/check/check_result.h"
 #include "sim/harness/run.h"
+#include "sim/scenario/rules/rules.h"
 #include "sim/verdict/coverage.h"
 #include "sim/verdict/lost_values.h"
-#include "sim/verdict/rules/rules.h"
 #include "sim/verdict/service_level.h"
 
 namespace wringer::sim {
@@ -92,7 +92,7 @@ struct Verdict {
   std::vector<LostValue> lost_values;  // of a black box
   ServiceLevel service_level;
   // The guarantees that the design may violate under the faults of the run, and
-  // without any fault, as bits of Guarantee (sim/verdict/rules/guarantees.h).
+  // without any fault, as bits of Guarantee (sim/scenario/rules/guarantees.h).
   std::uint8_t allowed = 0;
   std::uint8_t always_allowed = 0;
   // Time of the first fault that can waive a violation.

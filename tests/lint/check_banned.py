@@ -7,7 +7,7 @@ words that we have replaced by the terms of the field.
 """
 import re
 
-import house
+import lint_util
 
 HASH_TABLE = re.compile(
     r"\babsl::flat_hash_(?:map|set)<[^;{}()]*>\s+(\w+)\s*[;{=]")
@@ -112,14 +112,14 @@ def declarations_for(file, code):
     """The file's own code and that of its header, where members live."""
     header = file.with_suffix(".h")
     if file.suffix == ".cc" and header.exists():
-        return code + house.strip(house.read(header))
+        return code + lint_util.strip(lint_util.read(header))
     return code
 
 
 def check_file(words, exceptions, findings, file):
     name = file.relative_to(findings.root).as_posix()
-    raw = house.read(file)
-    code = house.strip(raw)
+    raw = lint_util.read(file)
+    code = lint_util.strip(raw)
     hits = list(find_words(words, name, code, raw))
     if name.startswith(SIMULATED):
         hits += find_hash_iteration(code, declarations_for(file, code))
@@ -127,18 +127,18 @@ def check_file(words, exceptions, findings, file):
     # Look for "%p" in the source with its literals: `code` has none.
     if name.startswith(SIMULATED):
         hits += [(m.start(), "pointer-print", "%p", "print an id")
-                 for m in re.finditer(r'%p\b', house.strip_comments(raw))]
+                 for m in re.finditer(r'%p\b', lint_util.strip_comments(raw))]
     for offset, word, shown, instead in sorted(hits):
         if not exceptions.waive(name, word):
-            findings.add(file, house.line_of(raw, offset),
+            findings.add(file, lint_util.line_of(raw, offset),
                          f"`{shown}` is banned here [{word}]; use: {instead}")
 
 
 def check_retired(rows, findings):
     """Words that were replaced: in code, texts, pages and documents."""
     root = findings.root
-    files = house.walk(root, house.TOP_FOLDERS, TEXT_SUFFIXES)
-    files += sorted(root.glob("*.md")) + house.walk(root, ["docs"], ".md")
+    files = lint_util.walk(root, lint_util.TOP_FOLDERS, TEXT_SUFFIXES)
+    files += sorted(root.glob("*.md")) + lint_util.walk(root, ["docs"], ".md")
     for file in files:
         name = file.relative_to(root).as_posix()
         if name.startswith(MAY_NAME_RETIRED):
@@ -149,17 +149,17 @@ def check_retired(rows, findings):
                     or name in row.get("except", [])):
                 continue
             for match in re.finditer(row["pattern"], text):
-                findings.add(file, house.line_of(text, match.start()),
+                findings.add(file, lint_util.line_of(text, match.start()),
                              f"`{match.group()}` is retired; use: "
                              f"{row['instead']}")
 
 
 def main():
-    root = house.parse_root(__doc__).root
-    table = house.load_table(root, "banned.toml")
+    root = lint_util.parse_root(__doc__).root
+    table = lint_util.load_table(root, "banned.toml")
     exceptions = Exceptions(table.get("exception", []))
-    findings = house.Findings(root)
-    files = house.code_files(root)
+    findings = lint_util.Findings(root)
+    files = lint_util.code_files(root)
     for file in files:
         check_file(table["word"], exceptions, findings, file)
     exceptions.report_idle(findings)
@@ -168,4 +168,4 @@ def main():
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

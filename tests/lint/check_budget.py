@@ -9,7 +9,7 @@ import re
 import statistics
 
 import cpp_outline
-import house
+import lint_util
 
 PRODUCTION = ("engine", "sim", "reports")
 DATA_SUFFIXES = (".h", ".cc", ".py", ".txt", ".toml", ".trace", ".json",
@@ -90,8 +90,8 @@ def density(root, folder):
     assertion.
     """
     asserted = defined = 0
-    for file in house.code_files(root, [folder]):
-        text = house.read(file)
+    for file in lint_util.code_files(root, [folder]):
+        text = lint_util.read(file)
         asserted += cpp_outline.assertions(text)
         defined += sum(f.lines > 3 for f in cpp_outline.functions(text))
     return asserted, defined
@@ -107,12 +107,12 @@ def check_assertions(limit, findings):
 
 
 def count_lines(root, folders, suffixes):
-    return sum(line_count(house.read(f))
-               for f in house.walk(root, folders, suffixes))
+    return sum(line_count(lint_util.read(f))
+               for f in lint_util.walk(root, folders, suffixes))
 
 
 def check_tests(limit, findings):
-    code = count_lines(findings.root, PRODUCTION, house.CODE_SUFFIXES)
+    code = count_lines(findings.root, PRODUCTION, lint_util.CODE_SUFFIXES)
     tests = count_lines(findings.root, ["tests"], DATA_SUFFIXES)
     if tests * 100 < code * limit["test_lines"]:
         findings.add(findings.root / "tests", 0, f"{tests} lines of tests for "
@@ -129,10 +129,10 @@ def report(root):
     """Prints the figures of each directory."""
     print(f"{'folder':34} files  lines median  p90   max  functions >40  >70")
     folders = collections.defaultdict(list)
-    for file in house.code_files(root):
+    for file in lint_util.code_files(root):
         folders[file.parent.relative_to(root).as_posix()].append(file)
     for folder, files in sorted(folders.items()):
-        texts = [house.read(f) for f in files]
+        texts = [lint_util.read(f) for f in files]
         sizes = [line_count(t) for t in texts]
         lengths = [f.lines for t in texts for f in cpp_outline.functions(t)]
         print(f"{folder:34} {len(files):5} {sum(sizes):6} "
@@ -140,23 +140,23 @@ def report(root):
               f"{max(sizes):5}  {len(lengths):9} "
               f"{sum(n > 40 for n in lengths):3} "
               f"{sum(n > 70 for n in lengths):4}")
-    code = count_lines(root, PRODUCTION, house.CODE_SUFFIXES)
+    code = count_lines(root, PRODUCTION, lint_util.CODE_SUFFIXES)
     tests = count_lines(root, ["tests"], DATA_SUFFIXES)
     print(f"production {code} lines, tests {tests} ({tests / code:.2f})")
     return 0
 
 
 def main():
-    arguments = house.parse_root(__doc__, lambda parser: parser.add_argument(
+    arguments = lint_util.parse_root(__doc__, lambda parser: parser.add_argument(
         "--report", action="store_true"))
     root = arguments.root
     if arguments.report:
         return report(root)
-    table = house.load_table(root, "budget.toml")
-    findings, ratchet = house.Findings(root), Ratchet(table)
-    files = house.code_files(root)
+    table = lint_util.load_table(root, "budget.toml")
+    findings, ratchet = lint_util.Findings(root), Ratchet(table)
+    files = lint_util.code_files(root)
     for file in files:
-        name, text = file.relative_to(root).as_posix(), house.read(file)
+        name, text = file.relative_to(root).as_posix(), lint_util.read(file)
         check_sizes(table["limit"], ratchet, findings, file, name, text)
         if file.suffix == ".h":
             check_header(findings, file, name, text)
@@ -168,4 +168,4 @@ def main():
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

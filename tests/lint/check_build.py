@@ -11,7 +11,7 @@ Reads the CMakeLists.txt as text, so that targets behind an option count too.
 """
 import re
 
-import house
+import lint_util
 
 STRING_OR_COMMENT = re.compile(r'("(?:\\.|[^"\\])*")|#[^\n]*')
 INCLUDE = re.compile(r'^#include ["<]([^">]+)', re.M)
@@ -33,7 +33,7 @@ def cmake_text(path):
         return "".join(body.replace("${%s}" % variable, value)
                        for value in values.split())
 
-    return FOREACH.sub(roll_out, STRING_OR_COMMENT.sub(r"\1", house.read(path)))
+    return FOREACH.sub(roll_out, STRING_OR_COMMENT.sub(r"\1", lint_util.read(path)))
 
 
 def reached_folders(root):
@@ -66,7 +66,7 @@ def named_files(folders):
 
 def check_sources(findings, reached):
     named = named_files(reached)
-    for file in house.walk(findings.root, house.TOP_FOLDERS, (".cc", ".h")):
+    for file in lint_util.walk(findings.root, lint_util.TOP_FOLDERS, (".cc", ".h")):
         if file.suffix == ".h" and file.is_relative_to(findings.root / "tests"):
             continue  # headers of tests need no target
         if file not in named:
@@ -75,7 +75,7 @@ def check_sources(findings, reached):
 
 
 def check_lists(findings, reached):
-    for lists in house.walk(findings.root, house.TOP_FOLDERS,
+    for lists in lint_util.walk(findings.root, lint_util.TOP_FOLDERS,
                             ("CMakeLists.txt",)):
         if lists.parent not in reached:
             findings.add(lists, 0, "no add_subdirectory leads here, so none "
@@ -85,9 +85,9 @@ def check_lists(findings, reached):
 def check_data(findings):
     """Every directory of test data is named in a test, by its last two names."""
     root = findings.root
-    sources = "".join(house.read(f) for f in house.walk(
+    sources = "".join(lint_util.read(f) for f in lint_util.walk(
         root, ["tests"], (".cc", ".h", "CMakeLists.txt")))
-    folders = {f.parent for f in house.walk(
+    folders = {f.parent for f in lint_util.walk(
         root, DATA_FOLDERS, (".txt", ".trace", ".toml", ".json", ".edn"))}
     for folder in sorted(folders):
         names = folder.relative_to(root / "tests").as_posix()
@@ -99,21 +99,21 @@ def check_data(findings):
 def check_definitions(findings):
     """Finds marks and mutants that no code uses."""
     base = findings.root / "engine" / "base"
-    code = "".join(house.read(f)
-                   for f in house.code_files(findings.root, ["engine", "sim"]))
+    code = "".join(lint_util.read(f)
+                   for f in lint_util.code_files(findings.root, ["engine", "sim"]))
     used = {a or b for a, b in USED.findall(code)}
     for name in ("marks.def", "mutants.def", "planted.def"):
         path = base / name
-        text = house.read(path) if path.exists() else ""
+        text = lint_util.read(path) if path.exists() else ""
         for match in DEFINED.finditer(text):
             if match.group(1) not in used:
-                findings.add(path, house.line_of(text, match.start()),
+                findings.add(path, lint_util.line_of(text, match.start()),
                              f"{match.group(1)} is never used in engine or sim")
 
 
 def check_scenarios(findings):
-    for file in house.walk(findings.root, ["scenarios"], (".toml",)):
-        first = house.read(file).lstrip("\n").split("\n", 1)[0]
+    for file in lint_util.walk(findings.root, ["scenarios"], (".toml",)):
+        first = lint_util.read(file).lstrip("\n").split("\n", 1)[0]
         # `#:schema` is for editors, not for people.
         if not re.match(r"#\s+\w", first):
             findings.add(file, 1, "a scenario opens with a comment that says "
@@ -121,21 +121,21 @@ def check_scenarios(findings):
 
 
 def check_own_header_first(findings):
-    for file in house.code_files(findings.root, house.TOP_FOLDERS):
+    for file in lint_util.code_files(findings.root, lint_util.TOP_FOLDERS):
         header = file.with_suffix(".h")
         if file.suffix != ".cc" or not header.exists():
             continue
         own = header.relative_to(findings.root).as_posix()
-        first = INCLUDE.search(house.read(file))
+        first = INCLUDE.search(lint_util.read(file))
         if first is None or first.group(1) != own:
-            findings.add(file, house.line_of(house.read(file), first.start())
+            findings.add(file, lint_util.line_of(lint_util.read(file), first.start())
                          if first else 1, f"its first include is not {own}, so "
                          "nothing shows that the header compiles alone")
 
 
 def main():
-    root = house.parse_root(__doc__).root
-    findings = house.Findings(root)
+    root = lint_util.parse_root(__doc__).root
+    findings = lint_util.Findings(root)
     reached = reached_folders(root)
     check_lists(findings, reached)
     check_sources(findings, reached)
@@ -147,4 +147,4 @@ def main():
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

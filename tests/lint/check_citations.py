@@ -16,9 +16,9 @@ import re
 import tokenize
 
 import check_violations
-import house
+import lint_util
 
-FOLDERS = (*house.TOP_FOLDERS, "docs", "scripts", ".ci", ".github")
+FOLDERS = (*lint_util.TOP_FOLDERS, "docs", "scripts", ".ci", ".github")
 SLASH_SUFFIXES = (".h", ".cc", ".def", ".ts", ".tsx", ".js")
 HASH_SUFFIXES = (".toml", ".cmake", ".sh", ".yml")
 
@@ -66,7 +66,7 @@ def prose(file, text):
     if file.suffix == ".md":
         return [(0, text)]
     if file.suffix in SLASH_SUFFIXES:
-        return house.comments(text)
+        return lint_util.comments(text)
     if file.suffix == ".py" or text.startswith("#!/usr/bin/env python3"):
         return python_comments(text)
     if (file.suffix in HASH_SUFFIXES or file.name == "CMakeLists.txt"
@@ -80,7 +80,7 @@ class Tree:
 
     def __init__(self, root):
         self.root = root
-        self.files = house.walk(root, FOLDERS, "") + sorted(
+        self.files = lint_util.walk(root, FOLDERS, "") + sorted(
             file for file in root.iterdir() if file.is_file())
         self.ends = collections.defaultdict(list)
         self.codes = set()
@@ -89,11 +89,11 @@ class Tree:
             for i in range(len(words)):
                 self.ends["/".join(words[i:])].append(file)
             if file.suffix in (".md", ".def"):
-                self.codes.update(CODE.findall(house.read(file)))
+                self.codes.update(CODE.findall(lint_util.read(file)))
         # "engine/crash" looks like a path.
         self.violations = (check_violations.listed(root) if
                            (root / check_violations.NAMES).exists() else {})
-        layers = (house.load_table(root, "layers.toml") if
+        layers = (lint_util.load_table(root, "layers.toml") if
                   (root / "tests/lint/layers.toml").exists() else {})
         self.outside = {header for row in layers.get("outside", ())
                         for header in row["headers"]}
@@ -132,7 +132,7 @@ def find_names(tree, file, text):
         elif name.endswith(".md"):
             section = SECTION.match(text, match.end())
             if section and not re.search(
-                    rf"(?m)^#.*\b{re.escape(section[1])}\b", house.read(cited)):
+                    rf"(?m)^#.*\b{re.escape(section[1])}\b", lint_util.read(cited)):
                 yield match, (f"{name} has no heading {section[1]}: name a "
                               "section by its heading")
 
@@ -147,7 +147,7 @@ def find_codes(tree, text):
 
 def anchors_of(page):
     """The names that GitHub gives to the headings of a document."""
-    headings = re.findall(r"(?m)^#+ (.*)", FENCED.sub("", house.read(page)))
+    headings = re.findall(r"(?m)^#+ (.*)", FENCED.sub("", lint_util.read(page)))
     return {re.sub(r"[^\w -]", "", text.lower()).replace(" ", "-") for text in headings}
 
 
@@ -165,14 +165,14 @@ def find_links(file, text):
 
 
 def main():
-    root = house.parse_root(__doc__).root
-    findings = house.Findings(root)
+    root = lint_util.parse_root(__doc__).root
+    findings = lint_util.Findings(root)
     tree = Tree(root)
     for file in tree.files:
         if file.name == "CHANGELOG.md" or "node_modules" in file.parts:
             continue
         try:
-            text = house.read(file)
+            text = lint_util.read(file)
         except UnicodeDecodeError:
             continue  # test data
         for offset, part in prose(file, text):
@@ -180,10 +180,10 @@ def main():
                                    *find_names(tree, file, part),
                                    *find_codes(tree, part),
                                    *find_links(file, part)):
-                findings.add(file, house.line_of(text, offset + match.start()),
+                findings.add(file, lint_util.line_of(text, offset + match.start()),
                              finding)
     return findings.finish(f"citations, {len(tree.files)} files")
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

@@ -8,7 +8,7 @@ import os
 import shutil
 import subprocess
 
-import house
+import lint_util
 
 TOOL = "clang-format-19"
 BATCH = 24
@@ -23,14 +23,14 @@ def run_tool(files):
 
 
 def main():
-    root = house.parse_root(__doc__).root
+    root = lint_util.parse_root(__doc__).root
     if shutil.which(TOOL) is None:
         print(f"SKIPPED: {TOOL} is not installed, so nothing was compared; "
               f"apt-get install {TOOL}")
         required = os.environ.get("WRINGER_REQUIRE_ALL_TOOLS")
-        return 1 if required else house.EXIT_SKIPPED
-    findings = house.Findings(root)
-    files = house.code_files(root)
+        return 1 if required else lint_util.EXIT_SKIPPED
+    findings = lint_util.Findings(root)
+    files = lint_util.code_files(root)
     batches = [files[i:i + BATCH] for i in range(0, len(files), BATCH)]
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         for lines in pool.map(run_tool, batches):
@@ -41,4 +41,4 @@ def main():
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

@@ -13,7 +13,7 @@ import pathlib
 import subprocess
 import tempfile
 
-import house
+import lint_util
 
 COMPILE = ["clang++-19", "-std=c++20", "-fsyntax-only", "-x", "c++", "-I.",
            "-DWR_MUTANTS_ENABLED=1", "-DTOML_HEADER_ONLY=0",
@@ -56,8 +56,8 @@ def complaint(root, precompiled, header):
 
 
 def main():
-    root = house.parse_root(__doc__).root
-    findings = house.Findings(root)
+    root = lint_util.parse_root(__doc__).root
+    findings = lint_util.Findings(root)
     headers = [path.relative_to(root) for room in ("engine", "sim", "reports")
                for path in sorted((root / room).rglob("*.h"))]
     with (tempfile.TemporaryDirectory() as folder,
@@ -71,4 +71,4 @@ def main():
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

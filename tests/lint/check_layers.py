@@ -6,7 +6,7 @@ or named in the table.
 """
 import re
 
-import house
+import lint_util
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^>"]+)[>"]', re.M)
 # <vector>, <cstdint>: standard headers have neither a dot nor a slash.
@@ -91,12 +91,12 @@ def outside_style(header):
 
 def check_file(table, findings, file):
     includer = file.relative_to(findings.root).as_posix()
-    text = house.strip_comments(house.read(file))
+    text = lint_util.strip_comments(lint_util.read(file))
     for match in INCLUDE.finditer(text):
-        line = house.line_of(text, match.start())
+        line = lint_util.line_of(text, match.start())
         kind, header = match.groups()
         first_party = header.startswith(
-            tuple(f + "/" for f in house.TOP_FOLDERS))
+            tuple(f + "/" for f in lint_util.TOP_FOLDERS))
         if kind == '"' and (first_party or not outside_style(header)):
             check_ours(table["layer"], findings, file, line, includer, header)
         else:
@@ -141,10 +141,10 @@ def check_circles(layers, findings, files):
         includer = file.relative_to(findings.root).as_posix()
         source = row_of(layers, includer)[1]
         for kind, path in INCLUDE.findall(
-                house.strip_comments(house.read(file))):
+                lint_util.strip_comments(lint_util.read(file))):
             target = row_of(layers, path)[1]
             if kind == '"' and path.startswith(
-                    tuple(f + "/" for f in house.TOP_FOLDERS)):
+                    tuple(f + "/" for f in lint_util.TOP_FOLDERS)):
                 if source != target:
                     edges.setdefault(source, set()).add(target)
     circle = find_circle(edges)
@@ -154,10 +154,10 @@ def check_circles(layers, findings, files):
 
 
 def main():
-    root = house.parse_root(__doc__).root
-    table = house.load_table(root, "layers.toml")
-    findings = house.Findings(root)
-    files = house.code_files(root)
+    root = lint_util.parse_root(__doc__).root
+    table = lint_util.load_table(root, "layers.toml")
+    findings = lint_util.Findings(root)
+    files = lint_util.code_files(root)
     check_rows(table["layer"], findings, files)
     for file in files:
         check_file(table, findings, file)
@@ -166,4 +166,4 @@ def main():
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

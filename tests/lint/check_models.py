@@ -12,7 +12,7 @@ the rules of another one, without a word from the compiler. So:
 """
 import re
 
-import house
+import lint_util
 
 HOME = "sim/systems/kv/design/"
 MODEL = r"(?:\w+::)*ReplicationModel::k\w+"
@@ -44,7 +44,7 @@ def own_cases(code, open_at):
 
 def find(name, text):
     """(offset, what, instead) of every finding in one file."""
-    code = house.strip(text)
+    code = lint_util.strip(text)
     if not name.startswith(HOME):
         for pattern in (TOLD_APART, ALIAS):
             for match in pattern.finditer(code):
@@ -55,22 +55,22 @@ def find(name, text):
         if re.search(rf"\bcase\s+{MODEL}", body) and "default:" in body:
             yield (match.start(), "a switch on a replication model has a "
                    "`default:`", "write a case for each model")
-    for match in ENGINE.finditer(house.strip_comments(text)):
+    for match in ENGINE.finditer(lint_util.strip_comments(text)):
         yield (match.start(), "a storage engine is told apart by its name",
                "let the engine or its options say what differs")
 
 
 def main():
-    root = house.parse_root(__doc__).root
-    findings = house.Findings(root)
-    files = house.code_files(root, ["sim"])
+    root = lint_util.parse_root(__doc__).root
+    findings = lint_util.Findings(root)
+    files = lint_util.code_files(root, ["sim"])
     for file in files:
-        text = house.read(file)
+        text = lint_util.read(file)
         name = file.relative_to(root).as_posix()
         for offset, what, instead in find(name, text):
-            findings.add(file, house.line_of(text, offset), f"{what}; {instead}")
+            findings.add(file, lint_util.line_of(text, offset), f"{what}; {instead}")
     return findings.finish(f"replication models, {len(files)} files")
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

@@ -12,18 +12,18 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-import house
+import lint_util
 
 
 def visible_presets(root):
-    presets = json.loads(house.read(root / "CMakePresets.json"))
+    presets = json.loads(lint_util.read(root / "CMakePresets.json"))
     return [p["name"] for p in presets["configurePresets"]
             if not p.get("hidden")]
 
 
 def commands(build):
     """The compiler's command for each source of a configured build."""
-    entries = json.loads(house.read(build / "compile_commands.json"))
+    entries = json.loads(lint_util.read(build / "compile_commands.json"))
     return {Path(entry["file"]): entry for entry in entries}
 
 
@@ -44,8 +44,8 @@ def check_wasm(root, folder, findings):
 
 
 def main():
-    root = house.parse_root(__doc__).root
-    findings = house.Findings(root)
+    root = lint_util.parse_root(__doc__).root
+    findings = lint_util.Findings(root)
     names = visible_presets(root)
     with tempfile.TemporaryDirectory() as folder:
         for name in names:
@@ -64,4 +64,4 @@ def main():
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

@@ -8,7 +8,7 @@ symbols of writable sections against its exceptions.
 import re
 import subprocess
 
-import house
+import lint_util
 
 # Made by compilers and <iostream>: the address of an exception handler, and
 # the initialiser of std::cout.
@@ -82,15 +82,15 @@ def check_archive(table, findings, archive):
 
 def main():
     def add_arguments(parser):
-        parser.add_argument("archives", nargs="+", type=house.pathlib.Path)
+        parser.add_argument("archives", nargs="+", type=lint_util.pathlib.Path)
 
-    arguments = house.parse_root(__doc__, add_arguments)
-    table = house.load_table(arguments.root, "symbols.toml")
-    findings = house.Findings(arguments.root)
+    arguments = lint_util.parse_root(__doc__, add_arguments)
+    table = lint_util.load_table(arguments.root, "symbols.toml")
+    findings = lint_util.Findings(arguments.root)
     for archive in arguments.archives:
         check_archive(table, findings, archive)
     return findings.finish(f"symbols, {len(arguments.archives)} libraries")
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

@@ -2,7 +2,7 @@
 
 `expect.violation` of a name that nothing produces could never come true, and
 would be refused too late. So the names in sim/scenario/names.cc and
-sim/verdict/rules/rules.def are compared with the code that finds violations, in both
+sim/scenario/rules/rules.def are compared with the code that finds violations, in both
 directions:
 
 * every name is written somewhere as what is found, or its rule is judged;
@@ -13,11 +13,11 @@ name every waiver, and every rule of liveness.
 """
 import re
 
-import house
+import lint_util
 
 NAMES = "sim/scenario/names.cc"
-RULES = "sim/verdict/rules/rules.def"
-WAIVERS = "sim/verdict/rules/waivers.def"
+RULES = "sim/scenario/rules/rules.def"
+WAIVERS = "sim/scenario/rules/waivers.def"
 GUIDE = "ARCHITECTURE.md"
 ROW = re.compile(r'WR_RULE\((\w+), (\w+), "([^"]+)"')
 WAIVER = re.compile(r'WR_WAIVER\(\w+, "([^"]+)"')
@@ -41,8 +41,8 @@ RULE = re.compile(r'\bAdd(?:\(|At\(\s*[\w.]+,)\s*[\w.]+,\s*"([a-z-]+)"')
 def matches(root, name, pattern):
     """(match, (file, line)) for each match in the file, if that exists."""
     path = root / name
-    text = house.strip_comments(house.read(path)) if path.exists() else ""
-    return [(match, (path, house.line_of(text, match.start())))
+    text = lint_util.strip_comments(lint_util.read(path)) if path.exists() else ""
+    return [(match, (path, lint_util.line_of(text, match.start())))
             for match in pattern.finditer(text)]
 
 
@@ -56,7 +56,7 @@ def listed(root):
 
 def unexplained(root):
     """(name, place) of the waivers and liveness rules that the guide lacks."""
-    guide = house.read(root / GUIDE) if (root / GUIDE).exists() else ""
+    guide = lint_util.read(root / GUIDE) if (root / GUIDE).exists() else ""
     names = [(row[1], place) for row, place in matches(root, WAIVERS, WAIVER)]
     names += [(row[3], place) for row, place in matches(root, RULES, ROW)
               if row[2] == "kLiveness"]
@@ -68,22 +68,22 @@ def produced(root, names):
     found = {}
 
     def note(name, path, text, match):
-        found.setdefault(name, (path, house.line_of(text, match.start())))
+        found.setdefault(name, (path, lint_util.line_of(text, match.start())))
 
-    for path in house.code_files(root, WHOLE_FOLDERS):
-        text = house.strip_comments(house.read(path))
+    for path in lint_util.code_files(root, WHOLE_FOLDERS):
+        text = lint_util.strip_comments(lint_util.read(path))
         for match in LISTED.finditer(text):
             if MADE.search(text[max(0, match.start() - 40):match.start()]):
                 note(match[1], path, text, match)
     judged = {row[1]: row[3] for row, _ in matches(root, RULES, ROW)
               if row[2] not in ("kOracle", "kValidity")}
-    for path in house.code_files(root, JUDGE_FOLDERS):
-        text = house.strip_comments(house.read(path))
+    for path in lint_util.code_files(root, JUDGE_FOLDERS):
+        text = lint_util.strip_comments(lint_util.read(path))
         for match in re.finditer(r"\bRule::(\w+)", text):
             if judged.get(match[1]) in names:
                 note(judged[match[1]], path, text, match)
-    for path in house.code_files(root, KIND_FOLDERS):
-        text = house.strip_comments(house.read(path))
+    for path in lint_util.code_files(root, KIND_FOLDERS):
+        text = lint_util.strip_comments(lint_util.read(path))
         patterns = [KIND, KIND_TABLE]
         if "oracle" in path.relative_to(root).parts:
             patterns = [RULE]
@@ -95,8 +95,8 @@ def produced(root, names):
 
 
 def main():
-    arguments = house.parse_root(__doc__)
-    findings = house.Findings(arguments.root)
+    arguments = lint_util.parse_root(__doc__)
+    findings = lint_util.Findings(arguments.root)
     if not (arguments.root / NAMES).exists():
         return findings.finish("no list of violations here")
     names = listed(arguments.root)
@@ -118,4 +118,4 @@ def main():
 
 
 if __name__ == "__main__":
-    house.run(main)
+    lint_util.run(main)

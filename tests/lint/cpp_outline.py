@@ -6,7 +6,7 @@ by the text before it, and relies on the format that check_format.py enforces.
 import dataclasses
 import re
 
-import house
+import lint_util
 
 TYPE = re.compile(r"\b(class|struct|union|enum)\b[^()=]*$|\benum\b")
 SCOPE = re.compile(r'\b(namespace|extern\s*")')
@@ -54,7 +54,7 @@ def _kind(head, parent):
 
 def functions(text):
     """Every function definition with a body, in order."""
-    code = _blank_preprocessor(house.strip(text))
+    code = _blank_preprocessor(lint_util.strip(text))
     found, stack, head_start = [], [], 0
     for i, c in enumerate(code):
         if c == "{":
@@ -78,10 +78,10 @@ def functions(text):
 
 def _measure(code, start, head, end):
     first = start + len(head) - len(ACCESS.sub("", head).lstrip())
-    line = house.line_of(code, first)
-    return Function(_name(head), line, house.line_of(code, end) - line + 1)
+    line = lint_util.line_of(code, first)
+    return Function(_name(head), line, lint_util.line_of(code, end) - line + 1)
 
 
 def assertions(text):
     """How often the file asserts."""
-    return len(ASSERTION.findall(house.strip(text)))
+    return len(ASSERTION.findall(lint_util.strip(text)))

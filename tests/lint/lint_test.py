@@ -12,7 +12,7 @@ import tempfile
 import unittest
 
 import cpp_outline
-import house
+import lint_util
 
 HEADER = """// What it is.
 #ifndef WR_ENGINE_BASE_A_H_
@@ -51,7 +51,7 @@ class Tree:
         for name in ("layers.toml", "banned.toml", "symbols.toml"):
             target = self.root / "tests/lint" / name
             target.parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(house.HERE / name, target)
+            shutil.copy(lint_util.HERE / name, target)
         self.forget_exceptions()
         for path, text in CLEAN.items():
             self.write(path, text)
@@ -72,7 +72,7 @@ class Tree:
     def check(self, name, *arguments, **environment):
         """(exit code, output) of one check on this tree."""
         done = subprocess.run(
-            [sys.executable, str(house.HERE / f"check_{name}.py"),
+            [sys.executable, str(lint_util.HERE / f"check_{name}.py"),
              "--root", str(self.root), *arguments],
             capture_output=True, text=True, check=False,
             env={**os.environ, **environment})
@@ -212,7 +212,7 @@ class Banned(LintTest):
                 self.tree.write("engine/base/a.cc", CLEAN["engine/base/a.cc"])
 
     def test_every_id_of_the_table_has_a_plant(self):
-        table = house.load_table(house.HERE.parent.parent, "banned.toml")
+        table = lint_util.load_table(lint_util.HERE.parent.parent, "banned.toml")
         # The tests below plant these two.
         elsewhere = {"catch-all", "switched-off-test"}
         self.assertEqual({w["id"] for w in table["word"]} - elsewhere,
@@ -508,7 +508,7 @@ class Violations(LintTest):
                 self.tree.write(path, "")
 
     def test_a_rule_must_be_judged_and_explained(self):
-        self.tree.write("sim/verdict/rules/rules.def",
+        self.tree.write("sim/scenario/rules/rules.def",
                         'WR_RULE(kHalt, kLiveness, "liveness/halt", "x")\n')
         self.tree.write("ARCHITECTURE.md", "`liveness/halt`\n")
         self.expect_finding("violations", "rules.def:1", "nothing finds")
@@ -536,7 +536,7 @@ class FormatWithoutTool(LintTest):
     def test_it_is_skipped_aloud_or_refused(self):
         code, output = self.tree.check("format", PATH="/nowhere",
                                        WRINGER_REQUIRE_ALL_TOOLS="")
-        self.assertEqual(code, house.EXIT_SKIPPED)
+        self.assertEqual(code, lint_util.EXIT_SKIPPED)
         self.assertIn("SKIPPED", output)
         code, _ = self.tree.check("format", PATH="/nowhere",
                                   WRINGER_REQUIRE_ALL_TOOLS="1")

@@ -779,7 +779,7 @@ TEST(Untested, ReadsOfOtherKeysProveNothing) {
   ExpectUntested(s.history);
 }
 
-TEST(Untested, OneReplicaAgreesWithNobody) {
+TEST(Untested, ConvergenceIsUntestedWithOneReplica) {
   Sketch s;
   HoldAtTheEnd(&s, "n1", s.TagOf(s.Put("k", 1, 2)));
   EXPECT_EQ(Judge(Check::kConvergence, s.history).status, kUntested);

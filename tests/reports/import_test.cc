@@ -354,7 +354,7 @@ TEST(Import, AWriteThatIsCalledWithNilGivesNoFalseFailure) {
   EXPECT_FALSE(ImportPorcupineKv(put + "\"a\"}", {}).ok());
 }
 
-TEST(JepsenEdn, OnlyTheNemesisIsNoProcess) {
+TEST(JepsenEdn, AcceptsNonNumericProcessIds) {
   const auto history = ImportJepsenEdn(
       "{:process :nemesis :type :info :f :start-partition :value [:n1]}"
       "{:process :a :type :invoke :f :write :value 1}"

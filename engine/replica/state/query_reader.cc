@@ -17,9 +17,10 @@ namespace {
 // How long a view is kept if the query has no time limit.
 constexpr Nanos kKeptFor = 10 * kSecond;
 
-// Whether the client may ask for another page (query::Run::GoOn). A scan that
-// reads in order ends when it has enough rows, even if there are more keys.
-bool MayGoOn(const query::Page& page, const query::PageResult& result) {
+// Whether the client may ask for another page (query::Run::Advance). A scan
+// that reads in order ends when it has enough rows, even if there are more
+// keys.
+bool MayContinue(const query::Page& page, const query::PageResult& result) {
   const bool enough = page.select.verb == query::Verb::kScan &&
                       query::ReadsInOrder(page.placement) &&
                       result.rows.size() >= page.select.limit;
@@ -131,7 +132,7 @@ absl::StatusOr<ReadAnswer> QueryReader::Answer(const QueryJob& job) {
     WR_RETURN_IF_ERROR(Read(page, answer.position.index, time, *view, &result));
   }
   if (applier_->ReplacedSince(installs)) return Replaced();
-  if (MayGoOn(page, result) && !stopped_) {
+  if (MayContinue(page, result) && !stopped_) {
     Keep(answer.position, view, time,
          began + (page.within > 0 ? page.within : kKeptFor), first);
   } else if (!first) {

@@ -17,7 +17,7 @@ using shard::ChangeResult;
 using shard::Ownership;
 
 absl::Status ShardState::Load(storage::StorageEngine* engine) {
-  if (!born_.has_value()) return absl::OkStatus();
+  if (!initial_shards_.has_value()) return absl::OkStatus();
   Ownership::Intervals intervals;
   const std::unique_ptr<storage::ReadView> view = engine->NewReadView();
   const auto it = engine->NewIterator(view.get());
@@ -37,7 +37,8 @@ absl::Status ShardState::Load(storage::StorageEngine* engine) {
   WR_RETURN_IF_ERROR(it->status());
   next_.reset();
   stored_ = !intervals.empty();
-  owned_ = stored_ ? Ownership(std::move(intervals)) : Ownership(*born_);
+  owned_ =
+      stored_ ? Ownership(std::move(intervals)) : Ownership(*initial_shards_);
   return absl::OkStatus();
 }
 
@@ -47,7 +48,8 @@ absl::Status ShardState::Execute(
     storage::StorageEngine* engine, session::Result* result,
     storage::WriteBatch* effects, StateDigest* delta) {
   Change change;
-  if (!born_.has_value() || !shard::DecodeChange(command.value, &change).ok()) {
+  if (!initial_shards_.has_value() ||
+      !shard::DecodeChange(command.value, &change).ok()) {
     result->outcome = wire::Outcome::kUnsupported;
     return absl::OkStatus();
   }

@@ -24,14 +24,15 @@ namespace wringer::replica {
 
 class ShardState {
  public:
-  // If `born` is unset, there are no shards: the group owns all keys, nothing
-  // is read, and changes are refused. Set `watched` if an observer needs the
-  // contents of moving ranges.
-  ShardState(const std::optional<std::vector<shard::KeyRange>>& born,
+  // If `initial_shards` is unset, there are no shards: the group owns all keys,
+  // nothing is read, and changes are refused. Set `watched` if an observer
+  // needs the contents of moving ranges.
+  ShardState(const std::optional<std::vector<shard::KeyRange>>& initial_shards,
              bool watched)
-      : born_(born),
+      : initial_shards_(initial_shards),
         watched_(watched),
-        owned_(born ? shard::Ownership(*born) : shard::Ownership()) {}
+        owned_(initial_shards ? shard::Ownership(*initial_shards)
+                              : shard::Ownership()) {}
 
   // Reads the stored ranges. May yield.
   absl::Status Load(storage::StorageEngine* engine);
@@ -80,7 +81,7 @@ class ShardState {
   // Stores the intervals of `next_` that differ from the stored ones.
   void Store(storage::WriteBatch* effects);
 
-  const std::optional<std::vector<shard::KeyRange>> born_;
+  const std::optional<std::vector<shard::KeyRange>> initial_shards_;
   const bool watched_;
   shard::Ownership owned_;
   bool stored_ = false;

@@ -143,8 +143,8 @@ absl::StatusOr<Exported> Export(std::unique_ptr<DataFolder> folder,
                               .cluster = identity.cluster};
   WR_ASSIGN_OR_RETURN(const std::unique_ptr<posix::World> world,
                       posix::World::Create(options_of_world));
-  WR_ASSIGN_OR_RETURN(shard::Table born, TableOf(options.split_at));
-  Groups groups(std::move(born), folder->path(),
+  WR_ASSIGN_OR_RETURN(shard::Table initial_shards, TableOf(options.split_at));
+  Groups groups(std::move(initial_shards), folder->path(),
                 [](const replica::ReplicaHalted&) {});
   node::NodeOptions node =
       groups.NodeOf(replica, Incarnation{identity.lives}, OpId{1});

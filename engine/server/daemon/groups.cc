@@ -61,8 +61,9 @@ absl::StatusOr<shard::Table> TableOf(Slice split_at) {
                    "\": write each key once, in ascending order"));
 }
 
-Groups::Groups(shard::Table born, std::string folder, HaltHandler on_halted)
-    : born_(std::move(born)),
+Groups::Groups(shard::Table initial_shards, std::string folder,
+               HaltHandler on_halted)
+    : initial_shards_(std::move(initial_shards)),
       folder_(std::move(folder)),
       on_halted_(std::move(on_halted)) {}
 
@@ -73,11 +74,11 @@ client::ShardedOptions Groups::ClientOf(
   client::ShardedOptions options;
   options.client = client;
   if (!several()) return options;
-  for (const shard::Row& row : born_.rows()) {
+  for (const shard::Row& row : initial_shards_.rows()) {
     options.groups.push_back({row.group, client.nodes});
   }
   options.directory = client.nodes;
-  options.born = born_;
+  options.initial_shards = initial_shards_;
   return options;
 }
 
@@ -95,7 +96,7 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
   };
   remember(&options.replicas.front());
   if (!several()) return options;
-  options.replicas.front().born_with = {born_.rows().front().keys};
+  options.replicas.front().born_with = {initial_shards_.rows().front().keys};
   const auto add = [&](GroupId group) -> replica::ReplicaOptions& {
     const auto& watch = watches_
                             .emplace(group, std::make_unique<Watch>(
@@ -112,7 +113,7 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
     one.engine.directory = own + "/data";
     return one;
   };
-  for (const shard::Row& row : born_.rows()) {
+  for (const shard::Row& row : initial_shards_.rows()) {
     if (row.group != first.group) add(row.group).born_with = {row.keys};
   }
   add(kClusterGroup);

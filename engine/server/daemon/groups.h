@@ -35,10 +35,11 @@ class Groups {
 
   // `folder` is the node's data directory. `on_halted` is called when a replica
   // halts, except for the replica of the first data group.
-  Groups(shard::Table born, std::string folder, HaltHandler on_halted);
+  Groups(shard::Table initial_shards, std::string folder,
+         HaltHandler on_halted);
   ~Groups();
 
-  bool several() const { return born_.rows().size() > 1; }
+  bool several() const { return initial_shards_.rows().size() > 1; }
   client::ShardedOptions ClientOf(const client::ClientOptions& client) const;
   // `first`: the options of the replica of the first data group. `first_op`:
   // see node::TxnResolverOptions.
@@ -50,7 +51,7 @@ class Groups {
  private:
   class Watch;
 
-  const shard::Table born_;
+  const shard::Table initial_shards_;
   const std::string folder_;
   const HaltHandler on_halted_;
   std::map<GroupId, std::unique_ptr<Watch>> watches_;

@@ -48,7 +48,7 @@ struct CommandLine {
   char** words = nullptr;  // the argv of this process
 };
 
-int Complain(int code, Slice what) {
+int PrintError(int code, Slice what) {
   std::fprintf(stderr, "wringerd: %s\n", std::string(what).c_str());
   return code;
 }
@@ -131,9 +131,9 @@ absl::StatusOr<NewNode> NodeToFormat(const CommandLine& line) {
 
 int FormatNode(const CommandLine& line) {
   const absl::StatusOr<NewNode> node = NodeToFormat(line);
-  if (!node.ok()) return Complain(kExitUsage, node.status().message());
+  if (!node.ok()) return PrintError(kExitUsage, node.status().message());
   const absl::Status made = DataFolder::Format(line.data, *node);
-  return made.ok() ? 0 : Complain(kExitNotOurs, made.message());
+  return made.ok() ? 0 : PrintError(kExitNotOurs, made.message());
 }
 
 // Returns the groups, such as "g2", in which the node had executed entries that
@@ -155,8 +155,8 @@ std::vector<std::string> DivergedGroups(const std::string& folder) {
 int ShowNode(const CommandLine& line) {
   const absl::StatusOr<Identity> identity = ReadIdentity(line.data);
   if (!identity.ok()) {
-    return Complain(kExitNotOurs,
-                    absl::StrCat(line.data, ": ", identity.status().message()));
+    return PrintError(kExitNotOurs, absl::StrCat(line.data, ": ",
+                                                 identity.status().message()));
   }
   std::printf(
       "node    = \"%s\"\ncluster = \"0x%016llx\"\nstarts  = %u\n"
@@ -256,19 +256,19 @@ int Open(const CommandLine& line, Opened* opened) {
   absl::StatusOr<std::unique_ptr<DataFolder>> folder =
       DataFolder::Open(line.data);
   if (!folder.ok()) {
-    return Complain(ExitCodeOf(folder.status(), kExitNotOurs),
-                    folder.status().message());
+    return PrintError(ExitCodeOf(folder.status(), kExitNotOurs),
+                      folder.status().message());
   }
   absl::StatusOr<NodeFile> options = OptionsOf(line);
-  if (!options.ok()) return Complain(kExitUsage, options.status().message());
+  if (!options.ok()) return PrintError(kExitUsage, options.status().message());
   const absl::Status usable = CheckOptions(*options, (*folder)->identity());
   if (!usable.ok()) {
-    return Complain(ExitCodeOf(usable, kExitUsage),
-                    absl::StrCat(FileOf(line), ": ", usable.message()));
+    return PrintError(ExitCodeOf(usable, kExitUsage),
+                      absl::StrCat(FileOf(line), ": ", usable.message()));
   }
   const absl::Status role = CheckWitness(line, *options, (*folder)->identity());
   if (!role.ok()) {
-    return Complain(ExitCodeOf(role, kExitUsage), role.message());
+    return PrintError(ExitCodeOf(role, kExitUsage), role.message());
   }
   *opened = {*std::move(folder), *std::move(options)};
   return 0;
@@ -345,7 +345,7 @@ bool AwaitSpace(const std::string& folder) {
   for (bool said = false;; said = true) {
     const std::string why = WhyNoSpace(folder);
     if (why.empty()) return true;
-    if (!said) Complain(0, absl::StrCat("the disk of ", folder, " ", why));
+    if (!said) PrintError(0, absl::StrCat("the disk of ", folder, " ", why));
     if (!Pause()) return false;
   }
 }
@@ -355,7 +355,7 @@ int Serve(const CommandLine& line, Opened opened) {
   const std::unique_ptr<DataFolder>& folder = opened.folder;
   absl::Status alive = folder->NoticeCopy();
   alive.Update(folder->CountStart());
-  if (!alive.ok()) return Complain(kExitDiskFailed, alive.message());
+  if (!alive.ok()) return PrintError(kExitDiskFailed, alive.message());
   RenewStamp(line.data);
   const absl::StatusOr<Members> members =
       MembersOf(opened.options, folder->identity().node);
@@ -372,8 +372,8 @@ int Serve(const CommandLine& line, Opened opened) {
                   [&line] { return OptionsOf(line); });
   const absl::Status started = process.Start();
   const int code = started.ok() ? process.Run()
-                                : Complain(ExitCodeOf(started, kExitUsage),
-                                           started.message());
+                                : PrintError(ExitCodeOf(started, kExitUsage),
+                                             started.message());
   RenewStamp(line.data);
   // Exit without running destructors: see process.h.
   std::fflush(stderr);
@@ -392,28 +392,29 @@ int RunNode(const CommandLine& line) {
     if (!Pause()) return kExitStopped;
   }
   const absl::Status valid = CheckCommandLine(line);
-  if (!valid.ok()) return Complain(kExitUsage, valid.message());
+  if (!valid.ok()) return PrintError(kExitUsage, valid.message());
   if (line.create && !DataFolder::IsFormatted(line.data)) {
     const absl::Status made = Create(line);
     if (!made.ok()) {
-      return Complain(absl::IsInvalidArgument(made)
-                          ? kExitUsage
-                          : ExitCodeOf(made, kExitNotOurs),
-                      made.message());
+      return PrintError(absl::IsInvalidArgument(made)
+                            ? kExitUsage
+                            : ExitCodeOf(made, kExitNotOurs),
+                        made.message());
     }
   }
   if (DataFolder::IsExported(line.data)) {
-    return Complain(
+    return PrintError(
         kExitNotOurs,
         absl::StrCat(line.data,
                      " was exported, so it may contain writes that its cluster "
                      "never had. Import the exported file into a new cluster"));
   }
   if (HasMark(line.data, "removed")) {
-    return Complain(kExitNotOurs,
-                    absl::StrCat(line.data,
-                                 " belongs to a node that was removed from its "
-                                 "cluster: delete the directory"));
+    return PrintError(
+        kExitNotOurs,
+        absl::StrCat(line.data,
+                     " belongs to a node that was removed from its "
+                     "cluster: delete the directory"));
   }
   Opened opened;
   const int code = Open(line, &opened);
@@ -427,7 +428,7 @@ int ExportNode(const CommandLine& line) {
   const absl::StatusOr<Exported> exported =
       Export(std::move(opened.folder), opened.options, line.to, line.retire);
   if (!exported.ok()) {
-    return Complain(
+    return PrintError(
         absl::IsDataLoss(exported.status()) ? kExitDiskFailed : kExitUsage,
         exported.status().message());
   }
@@ -439,11 +440,11 @@ int ExportNode(const CommandLine& line) {
   int result = 0;
   for (const auto& [id, group] : exported->groups) {
     if (group.incomplete) {
-      result = Complain(kExitDiskFailed,
-                        absl::StrCat("the log of group ", id.value(),
-                                     " is corrupt or missing: the exported "
-                                     "file has data only up to entry ",
-                                     group.upto.index.value()));
+      result = PrintError(kExitDiskFailed,
+                          absl::StrCat("the log of group ", id.value(),
+                                       " is corrupt or missing: the exported "
+                                       "file has data only up to entry ",
+                                       group.upto.index.value()));
     }
     term += group.upto.term.value();
     entry += group.upto.index.value();
@@ -465,7 +466,7 @@ int PrintHash(const CommandLine& line) {
   std::string text = answer == nullptr ? "" : answer;
   for (int c = 0; !typed && (c = std::getchar()) != EOF;) text += char(c);
   const Slice password = absl::StripSuffix(text, "\n");
-  if (password.empty()) return Complain(kExitUsage, "no password on stdin");
+  if (password.empty()) return PrintError(kExitUsage, "no password on stdin");
   std::puts(absl::StrJoin(HashesOf(password, line.salt), ",").c_str());
   return 0;
 }

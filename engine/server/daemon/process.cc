@@ -154,9 +154,9 @@ absl::Status Process::StartReplica(const replica::ReplicaOptions& options) {
   quorum_ = options.replication.quorum;
   bus_ = world_->network().Join(self_);
   env_ = world_->EnvOf(self_, bus_.get());
-  WR_ASSIGN_OR_RETURN(shard::Table born, TableOf(options_.split_at));
+  WR_ASSIGN_OR_RETURN(shard::Table initial_shards, TableOf(options_.split_at));
   WR_RETURN_IF_ERROR(folder_->KeepSplit(options_.split_at));
-  groups_.emplace(std::move(born), folder_->path(),
+  groups_.emplace(std::move(initial_shards), folder_->path(),
                   [this](const replica::ReplicaHalted& h) { OnHalted(h); });
   WR_ASSIGN_OR_RETURN(
       node_,

@@ -218,7 +218,7 @@ absl::Status Take(const Deployment& deployment, const DeployedNode& node,
 
 // Reports an error and returns true if a backup is inside the directory of the
 // deployment. `restore` renames this directory, which would move the backup.
-bool ComplainAboutInside(const Request& request) {
+bool RejectPathInside(const Request& request) {
   const auto whole = [](const std::string& folder) {
     std::error_code error;
     return fs::weakly_canonical(fs::absolute(folder) / "x", error)
@@ -227,8 +227,8 @@ bool ComplainAboutInside(const Request& request) {
   };
   for (const std::string& backup : request.backups) {
     if (!whole(backup).starts_with(whole(request.spec.folder))) continue;
-    request.Complain(backup + " is inside the cluster's directory",
-                     "keep backups outside " + request.spec.folder);
+    request.PrintError(backup + " is inside the cluster's directory",
+                       "keep backups outside " + request.spec.folder);
     return true;
   }
   return false;
@@ -262,7 +262,7 @@ absl::Status WriteManifest(const std::string& folder,
 }
 
 Outcome BackUp(const Request& request) {
-  if (ComplainAboutInside(request)) return Outcome::kRefused;
+  if (RejectPathInside(request)) return Outcome::kRefused;
   const std::string& folder = request.backups.front();
   std::error_code error;
   if (fs::exists(folder, error)) {
@@ -342,17 +342,18 @@ std::optional<std::vector<Commands>> ReadBackups(const Request& request) {
   for (const std::string& folder : request.backups) {
     const absl::StatusOr<Manifest> manifest = ReadManifest(folder);
     if (!manifest.ok()) {
-      request.Complain(manifest.status().message(),
-                       absl::StrCat("specify a directory created by `",
-                                    request.program, " deploy backup`"));
+      request.PrintError(manifest.status().message(),
+                         absl::StrCat("specify a directory created by `",
+                                      request.program, " deploy backup`"));
       return {};
     }
     if (manifest->after != place) {
-      request.Complain(absl::StrCat(folder, manifest->after.empty()
-                                                ? " is a full backup"
-                                                : " is an incremental backup"),
-                       "specify a full backup, followed by its incremental "
-                       "backups in order");
+      request.PrintError(
+          absl::StrCat(folder, manifest->after.empty()
+                                   ? " is a full backup"
+                                   : " is an incremental backup"),
+          "specify a full backup, followed by its incremental "
+          "backups in order");
       return {};
     }
     place = manifest->place;
@@ -361,7 +362,7 @@ std::optional<std::vector<Commands>> ReadBackups(const Request& request) {
                      .indexes = manifest->indexes});
     const absl::Status intact = CheckData(files.back().file, *manifest);
     if (intact.ok()) continue;
-    request.Complain(intact.message(), "use another backup");
+    request.PrintError(intact.message(), "use another backup");
     return {};
   }
   return files;
@@ -370,7 +371,7 @@ std::optional<std::vector<Commands>> ReadBackups(const Request& request) {
 }  // namespace
 
 Outcome Restore(const Request& request) {
-  if (ComplainAboutInside(request)) return Outcome::kRefused;
+  if (RejectPathInside(request)) return Outcome::kRefused;
   const std::optional<std::vector<Commands>> files = ReadBackups(request);
   if (!files) return Outcome::kRefused;
   const Deployment deployment = OldAndNewNodes(request);

@@ -381,7 +381,7 @@ Outcome ChangeNodes(const Request& request) {
   absl::Status done = SaveRoster(folder, roster);
   if (done.ok()) done = Changer(request, after).Run();
   if (!done.ok()) {
-    request.Complain(done.message(), "repeat the command to continue");
+    request.PrintError(done.message(), "repeat the command to continue");
     return Outcome::kUnhealthy;
   }
   roster.nodes = roster.Voters();

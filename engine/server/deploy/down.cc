@@ -12,14 +12,14 @@ Outcome Down(const Request& request) {
     const NodeState state = request.deployment.Look(i);
     NoteServed(request, state);
     if (!state.unreachable.empty()) {
-      request.Complain(absl::StrCat(node.name, ": ", state.unreachable));
+      request.PrintError(absl::StrCat(node.name, ": ", state.unreachable));
       code = Outcome::kUnhealthy;
     }
     // systemd restarts a crashed node. So disable it even if it does not run.
     if (state.pid == 0 && !(node.systemd && state.formatted)) continue;
     const absl::Status stopped = Stop(request.deployment, node);
     if (!stopped.ok()) {
-      request.Complain(stopped.message());
+      request.PrintError(stopped.message());
       code = Outcome::kUnhealthy;
     } else if (state.pid != 0) {
       request.say(absl::StrCat("  ", node.name, " stopped\n"));

@@ -271,9 +271,9 @@ Outcome BeginWith(const Request& request, const std::vector<Commands>& files,
         up ? Import(fresh, commands)
            : absl::UnavailableError("the new cluster is not serving");
     if (!done.ok()) {
-      request.Complain(done.message());
+      request.PrintError(done.message());
       Down(fresh);  // clients must not see incomplete data
-      ComplainAboutUnfinished(request);
+      RejectWhileUnfinished(request);
       return Outcome::kUnhealthy;
     }
     const bool first = &commands == &files.front();
@@ -284,9 +284,9 @@ Outcome BeginWith(const Request& request, const std::vector<Commands>& files,
   for (const DeployedNode& node : fresh.deployment.nodes) {
     const auto opened = fresh.deployment.Do(node, "clients", {"on"});
     if (opened.ok()) continue;
-    request.Complain(opened.status().message(),
-                     "the import is complete; to admit clients: " +
-                         request.CommandFor("up"));
+    request.PrintError(opened.status().message(),
+                       "the import is complete; to admit clients: " +
+                           request.CommandFor("up"));
     return Outcome::kUnhealthy;
   }
   return Outcome::kDone;

@@ -95,12 +95,12 @@ bool IsRescuing(const Request& request) {
   return posix::ReadFile(UnfinishedPath(request)).value_or("none").empty();
 }
 
-bool ComplainAboutUnfinished(const Request& request) {
+bool RejectWhileUnfinished(const Request& request) {
   const absl::StatusOr<std::string> backups =
       posix::ReadFile(UnfinishedPath(request));
   if (!backups.ok()) return false;
   const std::optional<std::string> former = NotedFormer(request);
-  request.Complain(
+  request.PrintError(
       "a `rescue` or `restore` of this cluster has not finished",
       absl::StrCat("to finish it, and lose all writes since then: ",
                    request.CommandFor("down"), "; ",

@@ -34,7 +34,7 @@ std::optional<std::string> NotedFormer(const Request& request);
 void NoteFinished(const Request& request);
 bool IsRescuing(const Request& request);
 // Reports an error and returns true if the note of NoteUnfinished exists.
-bool ComplainAboutUnfinished(const Request& request);
+bool RejectWhileUnfinished(const Request& request);
 
 }  // namespace wringer::deploy
 

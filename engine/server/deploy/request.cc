@@ -13,15 +13,17 @@ std::string Request::CommandFor(Slice verb) const {
   return absl::StrCat(program, " deploy ", verb, " ", file);
 }
 
-void Request::Complain(Slice what, Slice remedy) const { report(what, remedy); }
+void Request::PrintError(Slice what, Slice remedy) const {
+  report(what, remedy);
+}
 
 Outcome Request::Refuse(Slice what, Slice remedy) const {
-  Complain(what, remedy);
+  PrintError(what, remedy);
   return Outcome::kRefused;
 }
 
 Outcome Request::Fail(const absl::Status& status) const {
-  Complain(status.message());
+  PrintError(status.message());
   return Outcome::kFailed;
 }
 
@@ -76,19 +78,20 @@ std::size_t SpareFolders(const Request& request) {
   return Spare(request, request.deployment.nodes.size());
 }
 
-bool ComplainAbout(const Request& request, const Plan& plan) {
+bool RejectPlan(const Request& request, const Plan& plan) {
   for (const Refusal& refusal : plan.refusals) {
-    request.Complain(refusal.what, refusal.remedy);
+    request.PrintError(refusal.what, refusal.remedy);
   }
   return !plan.refusals.empty();
 }
 
-bool ComplainAboutChange(const Request& request) {
+bool RejectWhileChanging(const Request& request) {
   if (!request.roster.changing()) return false;
-  request.Complain("a node is being added or removed",
-                   absl::StrCat("repeat the command that started the change: ",
-                                request.program, " deploy ",
-                                CommandOf(request.roster, request.file)));
+  request.PrintError(
+      "a node is being added or removed",
+      absl::StrCat(
+          "repeat the command that started the change: ", request.program,
+          " deploy ", CommandOf(request.roster, request.file)));
   return true;
 }
 

@@ -52,7 +52,7 @@ struct Request {
   std::function<void(Slice what, Slice remedy)> report;  // prints an error
 
   std::string CommandFor(Slice verb) const;  // "wringer deploy up FILE"
-  void Complain(Slice what, Slice remedy = Slice()) const;
+  void PrintError(Slice what, Slice remedy = Slice()) const;
   // These report an error and return the outcome for the command.
   Outcome Refuse(Slice what, Slice remedy) const;
   Outcome Fail(const absl::Status& status) const;
@@ -90,10 +90,10 @@ Outcome Restore(const Request& request);
 Outcome ChangeNodes(const Request& request);
 
 // Reports an error and returns true if a node is being added or removed.
-bool ComplainAboutChange(const Request& request);
+bool RejectWhileChanging(const Request& request);
 
 // Reports the plan's refusals. Returns true if there are any.
-bool ComplainAbout(const Request& request, const Plan& plan);
+bool RejectPlan(const Request& request, const Plan& plan);
 
 }  // namespace wringer::deploy
 

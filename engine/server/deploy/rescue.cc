@@ -200,7 +200,7 @@ Outcome Rescue(const Request& request) {
                           "restore the lost directories from copies");
   }
   const bool repeated = IsRescuing(request);
-  if (!repeated && ComplainAboutUnfinished(request)) return Outcome::kRefused;
+  if (!repeated && RejectWhileUnfinished(request)) return Outcome::kRefused;
   std::vector<NodeState> states = OldAndNewNodes(request).LookAtAll();
   for (const NodeState& state : states) {
     if (state.unreachable.empty()) continue;

@@ -84,8 +84,8 @@ absl::Status RestartOne(const Request& request, std::size_t i) {
 // Reports an error and returns true if a node is down, because no other node
 // may stop while one is down. Exception: exactly one node is down, and it is
 // among the nodes to restart.
-bool ComplainAboutDown(const Request& request,
-                       const std::vector<NodeState>& states) {
+bool RejectDownNodes(const Request& request,
+                     const std::vector<NodeState>& states) {
   std::vector<std::string> down;
   bool all_chosen = true;
   for (std::size_t i = 0; i < states.size(); ++i) {
@@ -95,11 +95,11 @@ bool ComplainAboutDown(const Request& request,
                   request.chosen.end();
   }
   if (down.empty() || (down.size() == 1 && all_chosen)) return false;
-  request.Complain(absl::StrCat(absl::StrJoin(down, " and "),
-                                down.size() == 1 ? " is" : " are",
-                                " down, so no other node can be stopped now"),
-                   absl::StrCat("start the stopped nodes first: ",
-                                request.CommandFor("up")));
+  request.PrintError(absl::StrCat(absl::StrJoin(down, " and "),
+                                  down.size() == 1 ? " is" : " are",
+                                  " down, so no other node can be stopped now"),
+                     absl::StrCat("start the stopped nodes first: ",
+                                  request.CommandFor("up")));
   return true;
 }
 
@@ -107,11 +107,11 @@ bool ComplainAboutDown(const Request& request,
 
 Outcome Restart(const Request& request) {
   const Deployment& deployment = request.deployment;
-  if (ComplainAboutChange(request)) return Outcome::kRefused;
+  if (RejectWhileChanging(request)) return Outcome::kRefused;
   const std::vector<NodeState> states = deployment.LookAtAll();
   for (const NodeState& state : states) NoteServed(request, state);
   const std::size_t spare = SpareFolders(request);
-  if (ComplainAbout(request, MakePlan(deployment.nodes, states, spare)))
+  if (RejectPlan(request, MakePlan(deployment.nodes, states, spare)))
     return Outcome::kRefused;
   for (std::size_t i = 0; i < states.size() && states.size() > 1; ++i) {
     const DeployedNode& node = deployment.nodes[i];
@@ -121,7 +121,7 @@ Outcome Restart(const Request& request) {
         node.name + " would get an address that the other nodes do not know",
         "change all nodes at once: `down`, then `up`");
   }
-  if (ComplainAboutDown(request, states)) return Outcome::kUnhealthy;
+  if (RejectDownNodes(request, states)) return Outcome::kUnhealthy;
   std::vector<std::size_t> turns = request.chosen;
   std::stable_partition(turns.begin(), turns.end(), [&states](std::size_t i) {
     return !states[i].leads();
@@ -132,14 +132,14 @@ Outcome Restart(const Request& request) {
   for (const std::size_t i : turns) {
     const absl::Status done = RestartOne(request, i);
     if (!done.ok()) {
-      request.Complain(
+      request.PrintError(
           done.message(),
           absl::StrCat(request.CommandFor("status"), " shows details"));
       return Outcome::kUnhealthy;
     }
     const std::string reason = AwaitOthers(request, states.size());
     if (!reason.empty()) {
-      request.Complain(
+      request.PrintError(
           absl::StrCat("after the restart of ", deployment.nodes[i].name, ": ",
                        reason),
           absl::StrCat("its log ends with: ",

@@ -125,7 +125,7 @@ Outcome Rotate(const Request& request) {
         "this cluster's certificates were not created by `deploy`",
         "replace your own certificate files on each machine, and send SIGHUP");
   }
-  if (ComplainAboutChange(request)) return Outcome::kRefused;
+  if (RejectWhileChanging(request)) return Outcome::kRefused;
   // A node that missed the change could never connect again.
   for (std::size_t i = 0; i < deployment.nodes.size(); ++i) {
     const absl::Status ready = Reload(deployment, i);
@@ -138,7 +138,7 @@ Outcome Rotate(const Request& request) {
   }
   const absl::Status done = rotate(request);
   if (done.ok()) return Outcome::kDone;
-  request.Complain(done.message(), "repeat the command");
+  request.PrintError(done.message(), "repeat the command");
   return Outcome::kUnhealthy;
 }
 

@@ -106,7 +106,7 @@ Outcome AwaitService(const Request& request,
     return true;
   });
   if (dead < deployment.nodes.size()) {
-    request.Complain(absl::StrCat(
+    request.PrintError(absl::StrCat(
         deployment.nodes[dead].name,
         " exited: ", WhyItEnded(deployment, deployment.nodes[dead])));
     return Outcome::kUnhealthy;
@@ -116,7 +116,7 @@ Outcome AwaitService(const Request& request,
         absl::c_any_of(deployment.LookAtAll(), [](const NodeState& state) {
           return state.restored() && state.recovers();
         });
-    request.Complain(
+    request.PrintError(
         absl::StrCat("the nodes are not serving after ", seconds, " s"),
         absl::StrCat(copies ? "nodes that were restored from copies may wait "
                               "until all nodes are running: "
@@ -141,7 +141,7 @@ Outcome Up(const Request& request) {
   const Deployment& deployment = request.deployment;
   const std::vector<NodeState> states = deployment.LookAtAll();
   const Plan plan = PlanOf(request, states);
-  if (ComplainAbout(request, plan)) return Outcome::kRefused;
+  if (RejectPlan(request, plan)) return Outcome::kRefused;
   absl::Status status = SaveRoster(request.spec.folder, request.roster);
   if (status.ok()) status = CreateFolders(request, plan, states);
   std::vector<std::size_t> started;

@@ -11,7 +11,7 @@
 #include "reports/compare/measure_history.h"
 #include "reports/report/check_labels.h"
 #include "sim/campaign/compare/tested.h"
-#include "sim/explain/liveness_words.h"
+#include "sim/explain/liveness_messages.h"
 #include "sim/explain/service_level_words.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/harness/system/system.h"
@@ -167,7 +167,7 @@ std::string DefectOf(const JudgedRun& run) {
     // is the guarantee "fencing" of the comparison.
     const bool no_bug =
         rule == Rule::kSurvives || rule == Rule::kServes ||
-        rule == Rule::kCarriesLoad ||
+        rule == Rule::kMetastable ||
         (rule == Rule::kFencing && !run.scenario.workload.fencing) ||
         broken.id == "safety/late-convergence";
     // We do not know what another system guarantees, so we only measure it.

@@ -12,8 +12,8 @@
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/regions.h"
+#include "sim/scenario/rules/guarantees.h"
 #include "sim/scenario/schema/schema.h"
-#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {

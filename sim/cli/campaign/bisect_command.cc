@@ -217,8 +217,8 @@ class Search {
     sim::Ended told =
         Git(workshop_.tree(), {"bisect", "start", options_.bad, options_.good});
     if (!told.ok()) {
-      return Complain("git cannot bisect between these revisions",
-                      "is the good one an ancestor of the bad one?");
+      return PrintError("git cannot bisect between these revisions",
+                        "is the good one an ancestor of the bad one?");
     }
     while (told.ok() && FirstBad(workshop_.tree()).empty()) {
       Err(absl::StrCat("wringer: ", told.out.substr(0, told.out.find('\n')),
@@ -238,12 +238,12 @@ class Search {
  private:
   int Prepare() {
     if (!workshop_.Open(options_.bad)) {
-      Complain("cannot create a worktree of " + options_.bad,
-               "see git worktree list");
+      PrintError("cannot create a worktree of " + options_.bad,
+                 "see git worktree list");
       return sim::kToolFailed;
     }
     const auto text = sim::ReadFile(options_.scenario);
-    if (!text.ok()) return Complain(text.status().message());
+    if (!text.ok()) return PrintError(text.status().message());
     if (!sim::WriteFile(workshop_.scenario(), *text).ok())
       return sim::kToolFailed;
     options_.scenario = workshop_.scenario();
@@ -296,24 +296,24 @@ class Search {
     const std::string expected = ExpectedViolation(options_);
     if (code == sim::kHeld && !expected.empty() &&
         (options_.violation.empty() || options_.violation == expected)) {
-      return Complain(
+      return PrintError(
           absl::StrCat(revision, " does not show ", expected,
                        ", which the file expects"),
           absl::StrCat(
               "to find the commit that made it disappear, add --violation ",
               sim::kNotSeen));
     }
-    Complain(absl::StrCat(revision, code == sim::kCannotJudge
-                                        ? " gives no verdict for the scenario"
-                                    : bad ? " does not fail"
-                                          : " already fails"),
-             "choose other revisions, or specify --seed");
+    PrintError(absl::StrCat(revision, code == sim::kCannotJudge
+                                          ? " gives no verdict for the scenario"
+                                      : bad ? " does not fail"
+                                            : " already fails"),
+               "choose other revisions, or specify --seed");
     return code == sim::kCannotJudge ? sim::kCannotJudge : sim::kUsage;
   }
 
   static int FailTool(int code) {
-    Complain(absl::StrCat("a bisection step exited with code ", code),
-             "see its output above; there is no result");
+    PrintError(absl::StrCat("a bisection step exited with code ", code),
+               "see its output above; there is no result");
     return sim::kToolFailed;
   }
 
@@ -334,9 +334,9 @@ class Search {
       }
     }
     if (first.empty() && left.empty()) {
-      return Complain("git has stopped the search; see its message above",
-                      "if the merge base is bad, give a --good that is an "
-                      "ancestor of the bad revision");
+      return PrintError("git has stopped the search; see its message above",
+                        "if the merge base is bad, give a --good that is an "
+                        "ancestor of the bad revision");
     }
     if (common_.json) {
       std::string out;
@@ -370,16 +370,16 @@ class Search {
 int Bisect(const CommonOptions& common, const BisectOptions& options) {
   if (options.step) return Step(options);
   if (options.good.empty()) {
-    return Complain("bisect requires a revision in which the scenario passed",
-                    "give --good REV");
+    return PrintError("bisect requires a revision in which the scenario passed",
+                      "give --good REV");
   }
   const auto scenario =
-      LoadOrComplain(common, options.scenario, options.settings);
+      LoadOrPrintError(common, options.scenario, options.settings);
   if (!scenario) return sim::kUsage;
   const bool seeded =
       options.seed || scenario->seed || std::getenv("WRINGER_SEED") != nullptr;
   if (!seeded) {
-    return Complain(
+    return PrintError(
         "the scenario does not set a seed, so each revision would use a "
         "different one",
         "give the --seed of a run that failed");
@@ -390,7 +390,7 @@ int Bisect(const CommonOptions& common, const BisectOptions& options) {
   commits.good = CommitOf(options.good);
   commits.bad = CommitOf(options.bad);
   if (commits.good.empty() || commits.bad.empty()) {
-    return Complain(
+    return PrintError(
         absl::StrCat("unknown git revision \"",
                      commits.good.empty() ? options.good : options.bad, "\""),
         "run this inside the checkout");

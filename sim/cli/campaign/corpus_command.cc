@@ -98,10 +98,10 @@ int AddSeed(const CommonOptions& common, const CorpusOptions& options,
   const sim::RunRecord record = sim::RunAndJudge({scenario, *options.seed, ""});
   if (record.verdict != RunVerdict::kFailed) {
     const bool passed = record.verdict == RunVerdict::kPassed;
-    return Complain(absl::StrCat(file, passed ? " passes" : " has no verdict",
-                                 " with seed ", sim::SeedText(*options.seed),
-                                 passed ? "" : ": ", record.summary),
-                    "only a seed that fails can be added");
+    return PrintError(absl::StrCat(file, passed ? " passes" : " has no verdict",
+                                   " with seed ", sim::SeedText(*options.seed),
+                                   passed ? "" : ": ", record.summary),
+                      "only a seed that fails can be added");
   }
   auto corpus = LoadCorpus(common, options);
   if (!corpus) return sim::kUsage;
@@ -145,13 +145,13 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
   const std::string violation =
       ViolationOf(scenario, sim::RunAndJudge({scenario, seed, ""}));
   if (violation.empty()) {
-    return Complain(
+    return PrintError(
         absl::StrCat(file,
                      " passes and does not name the violation it once showed"),
         "add [regression] violation = \"safety/...\"");
   }
   if (!options.force && ShowsAsExpected(scenario, seed, violation)) {
-    Complain(
+    PrintError(
         absl::StrCat(file, " still shows ", violation),
         "fix the bug first; if the design allows this, it is not a regression");
     return sim::kFinding;
@@ -159,7 +159,7 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
   // Copy the file unchanged if it already is a regression and has no passwords.
   // `scenario` has no passwords, so a file that has some differs from it.
   const auto own = sim::ReadFile(file);
-  if (!own.ok()) return Complain(own.status().message());
+  if (!own.ok()) return PrintError(own.status().message());
   std::string text = *own;
   sim::Scenario wanted = scenario;
   if (wanted.regression && !options.fixed_in.empty()) {
@@ -179,15 +179,15 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
   }
   const sim::ParseResult parsed = sim::ParseScenario(text, file);
   if (!parsed.ok())
-    return Complain("cannot parse the generated regression scenario");
+    return PrintError("cannot parse the generated regression scenario");
   const sim::RunRecord now = sim::RunAndJudge({*parsed.scenario, seed, ""});
   if (now.verdict == RunVerdict::kInconclusive && !options.force) {
-    Complain(absl::StrCat(file, " is inconclusive: ", now.summary),
-             "a regression must test something; add it anyway with --force");
+    PrintError(absl::StrCat(file, " is inconclusive: ", now.summary),
+               "a regression must test something; add it anyway with --force");
     return sim::kInconclusive;
   }
   if (now.verdict != RunVerdict::kPassed && !options.force) {
-    Complain(
+    PrintError(
         absl::StrCat(file, " still fails: ", now.violation, ", ", now.summary),
         "fix the bug first, or add it anyway with --force");
     return sim::kFinding;
@@ -197,8 +197,8 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
   const std::string target = absl::StrCat(options.folder, "/", name, ".toml");
   std::error_code error;
   if (fs::exists(target, error)) {
-    return Complain(absl::StrCat(target, " already exists"),
-                    "choose another --name");
+    return PrintError(absl::StrCat(target, " already exists"),
+                      "choose another --name");
   }
   fs::create_directories(options.folder, error);
   const absl::Status written = sim::WriteFile(target, text);
@@ -211,14 +211,14 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
 
 int Add(const CommonOptions& common, const CorpusOptions& options) {
   if (options.files.empty()) {
-    return Complain("corpus add requires a file",
-                    "give a scenario or a capsule");
+    return PrintError("corpus add requires a file",
+                      "give a scenario or a capsule");
   }
   if (common.json && options.files.size() > 1) {
-    return Complain("corpus add --json takes one file at a time");
+    return PrintError("corpus add --json takes one file at a time");
   }
   for (const std::string& file : options.files) {
-    const auto scenario = LoadOrComplain(common, file, {});
+    const auto scenario = LoadOrPrintError(common, file, {});
     if (!scenario) return sim::kUsage;
     const int code = options.seed
                          ? AddSeed(common, options, file, *scenario)
@@ -280,18 +280,18 @@ std::string VerifiedJson(const std::vector<Verified>& all, std::size_t showing,
   return out + "\n";
 }
 
-// Complains and returns false if the scenario of a seed exists but has errors.
-// Such a seed cannot run, so it is not known whether it still fails.
+// Prints an error and returns false if the scenario of a seed exists but has
+// errors. Such a seed cannot run, so it is not known whether it still fails.
 bool SourcesLoad(const Corpus& corpus) {
   for (const CorpusSeed& seed : corpus.seeds) {
     if (corpus.sources.count(SourceOf(seed)) > 0) continue;
     std::error_code error;
     const bool gone = !fs::exists(seed.scenario, error) && !error;
     if (gone && seed.scenario != sim::kSwarmPath) continue;
-    Complain(absl::StrCat("cannot load ", SourceOf(seed),
-                          ", so its seeds cannot run"),
-             "correct the scenario or its flags, or delete the lines of its "
-             "seeds");
+    PrintError(absl::StrCat("cannot load ", SourceOf(seed),
+                            ", so its seeds cannot run"),
+               "correct the scenario or its flags, or delete the lines of its "
+               "seeds");
     return false;
   }
   return true;
@@ -346,15 +346,16 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
   return code;
 }
 
-// Complains and returns false if the scenario of a seed is not found. The path
-// is often relative, so the file may exist in another working directory.
+// Prints an error and returns false if the scenario of a seed is not found. The
+// path is often relative, so the file may exist in another working directory.
 bool SourcesExist(const Corpus& corpus) {
   for (const CorpusSeed& seed : corpus.seeds) {
     if (corpus.sources.count(SourceOf(seed)) > 0) continue;
-    Complain(absl::StrCat("cannot find ", seed.scenario,
-                          ", which the seeds file refers to"),
-             "run this in the directory where they were added; if the scenario "
-             "was deleted, --force drops them");
+    PrintError(
+        absl::StrCat("cannot find ", seed.scenario,
+                     ", which the seeds file refers to"),
+        "run this in the directory where they were added; if the scenario "
+        "was deleted, --force drops them");
     return false;
   }
   return true;
@@ -413,13 +414,14 @@ int Prune(const CommonOptions& common, const CorpusOptions& options) {
 int CorpusTool(const CommonOptions& common, const CorpusOptions& options) {
   if (options.verb == "add") return Add(common, options);
   if (!options.files.empty() || options.seed) {
-    return Complain("only `corpus add` takes files and --seed",
-                    "specify the corpus with --dir DIR and --seeds-file FILE");
+    return PrintError(
+        "only `corpus add` takes files and --seed",
+        "specify the corpus with --dir DIR and --seeds-file FILE");
   }
   if (options.verb == "list") return List(common, options);
   if (options.verb == "verify") return Verify(common, options);
   if (options.verb == "prune") return Prune(common, options);
-  return Complain(
+  return PrintError(
       absl::StrCat("unknown corpus subcommand \"", options.verb, "\""),
       "known: list, add, verify, prune");
 }

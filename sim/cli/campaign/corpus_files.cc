@@ -42,18 +42,18 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
   if (!fs::exists(folder, error)) return true;
   const auto entries = sim::ListScenarios(folder);
   if (!entries.ok()) {
-    Complain(entries.status().message());
+    PrintError(entries.status().message());
     return false;
   }
   for (const sim::ScenarioEntry& entry : *entries) {
-    auto scenario = LoadOrComplain(common, entry.path, {});
+    auto scenario = LoadOrPrintError(common, entry.path, {});
     if (!scenario) return false;
     // Refuse a scenario that expects a violation, because it would pass while
     // the bug exists. Accept it if it has the tag "regression": the tag says
     // that the expected violation is not the bug.
     if (scenario->expect.violation &&
         !absl::c_linear_search(scenario->tags, "regression")) {
-      Complain(
+      PrintError(
           absl::StrCat(entry.path, " expects ", *scenario->expect.violation,
                        ", so it passes while the bug is present"),
           absl::StrCat("move it out of the directory, then run `",
@@ -92,7 +92,7 @@ sim::ParseResult Drawn(const Corpus& corpus, const PlannedScenario& planned,
 bool LoadSeeds(const std::string& path, Corpus* corpus) {
   auto seeds = ReadSeeds(path);
   if (!seeds.ok()) {
-    Complain(seeds.status().message());
+    PrintError(seeds.status().message());
     return false;
   }
   corpus->seeds = std::move(*seeds);

@@ -70,37 +70,38 @@ int CheckPartFlags(const sim::PartFlags& flags, bool resumes) {
   const bool starts = !flags.runner.empty() || flags.parts > 0;
   if (!flags.part.empty()) {
     if (starts) {
-      return Complain(
+      return PrintError(
           "--part runs one part; --runner and --parts start all parts",
           "omit --part, or the other two");
     }
     if (!resumes) {
-      return Complain("--part requires --resume RESULTS",
-                      "--runner and --parts create this directory");
+      return PrintError("--part requires --resume RESULTS",
+                        "--runner and --parts create this directory");
     }
     const auto part = sim::ParsePart(flags.part);
-    return part.ok() ? sim::kHeld : Complain(part.status().message());
+    return part.ok() ? sim::kHeld : PrintError(part.status().message());
   }
   const bool local = flags.runner.empty() || flags.runner == "local";
   if (!flags.hosts.empty() && flags.runner != "parallel") {
-    return Complain("--sshlogin requires --runner parallel");
+    return PrintError("--sshlogin requires --runner parallel");
   }
   if (flags.parts == 0 && !local) {
-    return Complain(
+    return PrintError(
         absl::StrCat("--runner ", flags.runner, " requires --parts N"),
         "N is the number of jobs; each uses one CPU unless -j is given");
   }
   if (flags.parts > kMaxParts) {
-    return Complain(absl::StrCat("--parts must be at most ", kMaxParts));
+    return PrintError(absl::StrCat("--parts must be at most ", kMaxParts));
   }
   if (flags.runner == "slurm" && !sim::IsOnPath("sbatch")) {
-    return Complain("--runner slurm requires sbatch",
-                    "start this on a machine of the Slurm cluster, or install "
-                    "the package slurm-client");
+    return PrintError(
+        "--runner slurm requires sbatch",
+        "start this on a machine of the Slurm cluster, or install "
+        "the package slurm-client");
   }
   if (flags.runner == "parallel" && !sim::IsOnPath("parallel")) {
-    return Complain("--runner parallel requires GNU parallel",
-                    "install the package parallel, or use --runner local");
+    return PrintError("--runner parallel requires GNU parallel",
+                      "install the package parallel, or use --runner local");
   }
   return sim::kHeld;
 }
@@ -191,7 +192,7 @@ std::vector<sim::Part> UnendedParts(const sim::ResultsDir& results) {
   return missing;
 }
 
-void ComplainOfMissing(const std::vector<sim::Part>& missing,
+void PrintMissingParts(const std::vector<sim::Part>& missing,
                        const DividedCampaign& divided) {
   if (missing.empty()) return;
   std::vector<std::string> numbers;
@@ -205,11 +206,11 @@ void ComplainOfMissing(const std::vector<sim::Part>& missing,
   }
   if (numbers.size() > kMissingShown) absl::StrAppend(&help, "\n    ...");
   absl::StrAppend(&help, "\n    ", divided.collect);
-  Complain(absl::StrCat(missing.size(), " of ", missing[0].count,
-                        missing.size() == 1 ? " parts has" : " parts have",
-                        " not finished: ", absl::StrJoin(numbers, ", "),
-                        EndOfLog(*divided.results, missing[0])),
-           help);
+  PrintError(absl::StrCat(missing.size(), " of ", missing[0].count,
+                          missing.size() == 1 ? " parts has" : " parts have",
+                          " not finished: ", absl::StrJoin(numbers, ", "),
+                          EndOfLog(*divided.results, missing[0])),
+             help);
 }
 
 std::string PartWords(const sim::PartFlags& flags) {

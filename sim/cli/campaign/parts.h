@@ -62,7 +62,7 @@ std::vector<sim::Part> UnendedParts(const sim::ResultsDir& results);
 std::vector<sim::Part> EndedParts(const sim::ResultsDir& results);
 
 // Prints which parts are missing, why, and the commands that repeat them.
-void ComplainOfMissing(const std::vector<sim::Part>& missing,
+void PrintMissingParts(const std::vector<sim::Part>& missing,
                        const DividedCampaign& divided);
 
 // " --runner slurm --parts 8", or "" without parts.

@@ -47,9 +47,9 @@ int ExitCodeOf(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kNotFound:
     case absl::StatusCode::kInvalidArgument:
-      return Complain(status.message());
+      return PrintError(status.message());
     case absl::StatusCode::kFailedPrecondition:
-      Complain(status.message(), "use --force to continue anyway");
+      PrintError(status.message(), "use --force to continue anyway");
       return sim::kNotDeterministic;
     default:
       return FailTool(status);
@@ -106,7 +106,7 @@ class Sweep {
     if (!ran.ok()) return ExitCodeOf(ran);
     if (OnlyCollects() && campaign_->tally().runs != plan_->size()) FindGaps();
     const int code = Conclude(screen.real_ns());
-    if (interrupted == 0) ComplainOfMissing(missing_, Divided());
+    if (interrupted == 0) PrintMissingParts(missing_, Divided());
     return code;
   }
 
@@ -221,15 +221,15 @@ class Sweep {
     if (!options_.resume.empty()) {
       absl::StatusOr<sim::ResultsDir> results =
           OpenResults(options_.resume, options_.parts);
-      if (!results.ok()) return Complain(results.status().message());
+      if (!results.ok()) return PrintError(results.status().message());
       results_.emplace(std::move(*results));
       const absl::Status read =
           ReadInvocation(results_->File("invocation.json"), &options_);
-      if (!read.ok()) return Complain(read.message());
+      if (!read.ok()) return PrintError(read.message());
     }
     if (options_.seeds_from_commit) {
       const auto seed = SeedOfCommit();
-      if (!seed.ok()) return Complain(seed.status().message());
+      if (!seed.ok()) return PrintError(seed.status().message());
       options_.first_seed = *seed;
     }
     if (!options_.baseline.empty()) {
@@ -237,9 +237,9 @@ class Sweep {
       // the new results, and old results may be removed.
       auto baseline = ReadBaseline(options_.baseline);
       if (!baseline.ok()) {
-        return Complain(baseline.status().message(),
-                        "give the results of an earlier sweep, or its "
-                        "findings.json");
+        return PrintError(baseline.status().message(),
+                          "give the results of an earlier sweep, or its "
+                          "findings.json");
       }
       baseline_ = *std::move(baseline);
       // Resolve links such as "latest", which may have changed before --resume.
@@ -250,7 +250,7 @@ class Sweep {
         return std::filesystem::equivalent(real, results_->File(name), error);
       };
       if (results_ && (own("") || own("findings.json"))) {
-        return Complain(
+        return PrintError(
             "--baseline is the resumed sweep itself, so it would accept every "
             "failure",
             "omit --baseline: --resume uses the original baseline");

@@ -76,7 +76,7 @@ bool AddScenarios(const CommonOptions& common, const SweepOptions& options,
   const bool folder = std::filesystem::is_directory(place, error);
   const auto entries = sim::ListScenarios(place);
   if (!entries.ok()) {
-    Complain(entries.status().message(), sim::kWhereScenariosAre);
+    PrintError(entries.status().message(), sim::kWhereScenariosAre);
     return false;
   }
   for (const sim::ScenarioEntry& entry : *entries) {
@@ -90,7 +90,7 @@ bool AddScenarios(const CommonOptions& common, const SweepOptions& options,
       if (!AddFuzzed(common, options, entry.path, scenarios)) return false;
       continue;
     }
-    auto scenario = LoadOrComplain(common, entry.path, options.settings);
+    auto scenario = LoadOrPrintError(common, entry.path, options.settings);
     if (!scenario) return false;
     const auto pinned = folder ? scenario->seed : std::nullopt;
     scenarios->push_back(
@@ -106,7 +106,7 @@ bool AddCorpus(const SweepOptions& options,
                std::vector<PlannedRun>* extra) {
   const auto seeds = ReadSeeds(options.corpus);
   if (!seeds.ok()) {
-    Complain(seeds.status().message(), "correct the line, or omit --corpus");
+    PrintError(seeds.status().message(), "correct the line, or omit --corpus");
     return false;
   }
   for (const sim::CorpusSeed& seed : *seeds) {
@@ -199,7 +199,7 @@ std::optional<sim::SeedPlan> PlanSweep(const CommonOptions& common,
   if (bare && !AddFuzzed(common, options, sim::kSwarmPath, &scenarios))
     return std::nullopt;
   if (scenarios.empty()) {
-    Complain("no scenario found", "give a file or a directory");
+    PrintError("no scenario found", "give a file or a directory");
     return std::nullopt;
   }
   std::vector<PlannedRun> extra;

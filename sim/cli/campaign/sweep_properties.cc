@@ -11,7 +11,7 @@
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/verdict/rules/rules.h"
+#include "sim/scenario/rules/rules.h"
 
 namespace wringer::cli {
 namespace {

@@ -161,8 +161,8 @@ bool HasUnusedOption(const CheckOptionsCli& options, Slice subject,
                      const std::vector<Slice>& used) {
   for (const auto& [name, given] : ChoicesOf(options)) {
     if (!given || absl::c_linear_search(used, name)) continue;
-    Complain(absl::StrCat("the check of ", subject, " does not use ", name),
-             absl::StrCat("omit it; this check uses ", Listed(used)));
+    PrintError(absl::StrCat("the check of ", subject, " does not use ", name),
+               absl::StrCat("omit it; this check uses ", Listed(used)));
     return true;
   }
   return false;
@@ -194,14 +194,14 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
              Slice text) {
   const auto history = reports::ReadJsonl(text);
   if (!history.ok()) {
-    return Complain(
+    return PrintError(
         absl::StrCat(options.history, ": ",
                      reports::PrintableText(history.status().message())),
         "see docs/reference/history-format.md for the format; histories from "
         "other tools require --format and --model");
   }
   if (const auto key = reports::FindSharedKey(*history)) {
-    return Complain(
+    return PrintError(
         absl::StrCat(options.history, ": the key \"",
                      reports::PrintableText(history->key_name(*key)),
                      "\" is used both inside and outside transactions"),
@@ -294,7 +294,7 @@ int JudgeTxns(const CommonOptions& common, const CheckOptionsCli& options,
   if (HasUnusedOption(options, model, used)) return sim::kUsage;
   const auto result = CheckTxnModel(options, model, format, text);
   if (!result.ok()) {
-    return Complain(
+    return PrintError(
         absl::StrCat(options.history, ": ",
                      reports::PrintableText(result.status().message())),
         absl::StrCat("check that the file is a ", model, " history in ", format,
@@ -330,15 +330,15 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   if (format == "porcupine-kv") {
     model = ForeignModel::kKv;
     if (!options.model.empty() && options.model != "kv") {
-      return Complain("--format porcupine-kv supports only --model kv");
+      return PrintError("--format porcupine-kv supports only --model kv");
     }
   } else if (options.model.empty()) {
-    return Complain(
+    return PrintError(
         absl::StrCat("--model is required for a ", format, " history"),
         "add --model: cas-register, multi-register, mutex, kv, "
         "list-append, rw-register, bank, set, set-full, counter or queue");
   } else if (!reports::ParseForeignModel(options.model, &model)) {
-    return Complain(
+    return PrintError(
         absl::StrCat("unknown model \"", options.model, "\""),
         "known: cas-register, multi-register, mutex, kv, "
         "list-append, rw-register, bank, set, set-full, counter, queue");
@@ -363,7 +363,7 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
       .order = EventOrderOf(options)};
   const auto history = reports::ImportForeign(format, text, import);
   if (!history.ok()) {
-    return Complain(
+    return PrintError(
         absl::StrCat(options.history, ": ",
                      reports::PrintableText(history.status().message())),
         absl::StrCat("check that the file is a ",
@@ -398,28 +398,28 @@ int CheckWords(const CheckOptionsCli& options) {
   const bool known = options.format.empty() ||
                      absl::c_linear_search(formats, Slice(options.format));
   if (!known) {
-    return Complain(
+    return PrintError(
         absl::StrCat("unknown history format \"", options.format, "\""),
         DidYouMean(options.format, formats, "known: " + Listed(formats)));
   }
   if (!options.level.empty() && options.level != "linearizable" &&
       options.level != "all") {
-    return Complain(absl::StrCat("unknown level \"", options.level, "\""),
-                    "known: linearizable, all");
+    return PrintError(absl::StrCat("unknown level \"", options.level, "\""),
+                      "known: linearizable, all");
   }
   if (!options.nil_reads.empty() && options.nil_reads != "any" &&
       options.nil_reads != "absent") {
-    return Complain(
+    return PrintError(
         absl::StrCat("invalid --nil-reads value \"", options.nil_reads, "\""),
         "known: any (the value is unknown), absent (there was no value)");
   }
   if (!options.sort_by.empty() && options.sort_by != "lines" &&
       options.sort_by != "time") {
-    return Complain(absl::StrCat("cannot sort by \"", options.sort_by, "\""),
-                    "known: lines, time");
+    return PrintError(absl::StrCat("cannot sort by \"", options.sort_by, "\""),
+                      "known: lines, time");
   }
   if (const auto level = TxnLevelOf(options); !level.ok()) {
-    return Complain(level.status().message());
+    return PrintError(level.status().message());
   }
   return options.html.empty() || CanWriteTo(options.html, "--html")
              ? 0
@@ -433,12 +433,12 @@ int CheckHistoryFile(const CommonOptions& common,
   if (const int code = CheckWords(options); code != 0) return code;
   auto bytes = ReadHistory(options.history);
   if (!bytes.ok()) {
-    return Complain(bytes.status().message(),
-                    "give the path of a history, or - for standard input");
+    return PrintError(bytes.status().message(),
+                      "give the path of a history, or - for standard input");
   }
   const auto text = reports::UnpackHistory(*std::move(bytes));
   if (!text.ok()) {
-    return Complain(
+    return PrintError(
         absl::StrCat(options.history, ": ", text.status().message()));
   }
   const Slice format = options.format.empty() ? reports::GuessFormat(*text)

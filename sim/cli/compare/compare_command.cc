@@ -86,7 +86,7 @@ std::string WhyNoYear(const sim::Scenario& scenario,
   }
   const bool spares = sim::NodesItCanLose(scenario) > 0;
   if (!spares && design.CopiesOfAKey(scenario) > 1 &&
-      design.WhyOneStops(scenario, /*reads=*/false).ok()) {
+      design.SinglePointOfFailure(scenario, /*reads=*/false).ok()) {
     return "the formula requires a number of tolerated node failures, but this "
            "design guarantees none";
   }
@@ -205,37 +205,38 @@ class Compare {
     const int flags = CheckPartFlags(options_.parts, !options_.resume.empty());
     if (flags != sim::kHeld) return flags;
     if (common_.json && (options_.format == "csv" || options_.format == "md")) {
-      return Complain(absl::StrCat("--json and --format ", options_.format,
-                                   " cannot be combined"));
+      return PrintError(absl::StrCat("--json and --format ", options_.format,
+                                     " cannot be combined"));
     }
     if (!MayBeSaved(options_.settings) || !MayBeSaved(options_.axes) ||
         !MayBeSaved(options_.baseline)) {
       return sim::kUsage;
     }
     std::optional<sim::Scenario> base =
-        LoadOrComplain(common_, options_.scenario, options_.settings);
+        LoadOrPrintError(common_, options_.scenario, options_.settings);
     if (!base) return sim::kUsage;
     if (!CanWriteTo(options_.html, "--html")) return sim::kUsage;
     known_design_ = sim::TraitsOf(*base).transparent;
     if (!options_.rates.empty() && !known_design_) {
-      return Complain(
+      return PrintError(
           "--a-year does not support this system",
           "it requires the replication model of the built-in database");
     }
     if (!options_.rates.empty()) {
       const std::string wrong = reports::ParseRates(options_.rates, &rates_);
-      if (!wrong.empty()) return Complain(absl::StrCat("--a-year: ", wrong));
+      if (!wrong.empty()) return PrintError(absl::StrCat("--a-year: ", wrong));
     }
     absl::StatusOr<sim::DesignMatrix> matrix =
         sim::MakeDesigns(options_, *base);
-    if (!matrix.ok()) return Complain(matrix.status().message());
+    if (!matrix.ok()) return PrintError(matrix.status().message());
     matrix_ = *std::move(matrix);
     PrintDiagnostics(common_, matrix_.warnings);
     seeds_ = options_.seeds.value_or(base->matrix ? base->matrix->seeds
                                                   : sim::MatrixSpec().seeds);
-    if (seeds_ == 0) return Complain("a comparison requires at least one seed");
+    if (seeds_ == 0)
+      return PrintError("a comparison requires at least one seed");
     if (options_.first_seed > UINT64_MAX - (seeds_ - 1)) {
-      return Complain("--first-seed: the last seed would exceed 2^64-1");
+      return PrintError("--first-seed: the last seed would exceed 2^64-1");
     }
     c_.version = sim::BuildLine();
     c_.path = options_.scenario;
@@ -302,7 +303,7 @@ class Compare {
       reports::Need need;
       const std::string complaint =
           reports::ParseNeed(WithCurrentMetric(text), &need);
-      if (!complaint.empty()) return Complain(complaint, KnownMeasures());
+      if (!complaint.empty()) return PrintError(complaint, KnownMeasures());
       c_.needs.push_back(std::move(need));
     }
     const std::vector<reports::Need> usual = UsualNeeds(c_.needs);
@@ -316,8 +317,8 @@ class Compare {
         const std::optional<Measure> measure =
             reports::FindMeasure(WithCurrentMetric(id));
         if (!measure) {
-          return Complain(absl::StrCat("unknown metric \"", id, "\""),
-                          KnownMeasures());
+          return PrintError(absl::StrCat("unknown metric \"", id, "\""),
+                            KnownMeasures());
         }
         c_.best.push_back(*measure);
       }
@@ -375,7 +376,7 @@ class Compare {
         };
         if (!absl::c_all_of(c_.cells[i].runs, missed)) continue;
         any = true;
-        Complain(
+        PrintError(
             absl::StrCat("step \"", step.id, "\" did not happen in any run of ",
                          c_.cells[i].name, ", so the designs cannot be ranked"),
             absl::StrCat("mark the step with optional = true, or see why: ",
@@ -516,7 +517,7 @@ class Compare {
   // Makes all runs, or those of one part.
   int RunAll() {
     const absl::Status opened = OpenFolder();
-    if (!opened.ok()) return Complain(opened.message());
+    if (!opened.ok()) return PrintError(opened.message());
     const sim::SeedPlan plan = PlanOfDesigns();
     sim::Campaign campaign(
         Limits(), &plan, results_ ? &*results_ : nullptr,
@@ -571,7 +572,7 @@ class Compare {
       if (!missing.ok()) return missing.status();
       missing_ = *std::move(missing);
       screen.Clear();
-      if (interrupted == 0) ComplainOfMissing(missing_, divided);
+      if (interrupted == 0) PrintMissingParts(missing_, divided);
     } else {
       ran = campaign->Run(on_record, [&] {
         screen.Tick();

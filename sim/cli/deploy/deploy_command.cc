@@ -188,7 +188,7 @@ deploy::Request RequestOf(const sim::Scenario& scenario,
       .file = ShellQuoted(options.scenario) + sim::SetFlags(options.settings),
       .say = Out,
       .warn = Err,
-      .report = [](Slice what, Slice remedy) { Complain(what, remedy); }};
+      .report = [](Slice what, Slice remedy) { PrintError(what, remedy); }};
   // Remove a final slash, because names like FOLDER.rescued are built from it.
   while (request.spec.folder.ends_with('/')) request.spec.folder.pop_back();
   if (!request.spec.hosts.empty() && request.spec.certificates.empty()) {
@@ -205,7 +205,7 @@ int RunWithFolder(const Verb& verb, const DeployOptions& options,
                   deploy::Request* request) {
   const bool writes = verb.run == deploy::BackUp;
   if (options.nodes.empty() || (writes && options.nodes.size() > 2)) {
-    return Complain(
+    return PrintError(
         absl::StrCat("deploy ", verb.name, " requires a directory"),
         absl::StrCat("for example: ", request->CommandFor(verb.name),
                      " saved-monday"));
@@ -246,18 +246,19 @@ bool NeedsWholeData(const Verb& verb) {
          verb.run != deploy::Rescue && verb.run != deploy::Restore;
 }
 
-// Checks the order, and hashes its passwords. Complains and returns false if
-// the command cannot begin.
+// Checks the order, and hashes its passwords. Prints an error and returns false
+// if the command cannot begin.
 bool Prepare(const Verb& verb, deploy::Request& request) {
-  if (NeedsWholeData(verb) && ComplainAboutUnfinished(request)) return false;
+  if (NeedsWholeData(verb) && RejectWhileUnfinished(request)) return false;
   const std::string& binary = request.deployment.binary;
   if (binary.empty()) {
-    request.Complain("wringerd not found next to this program",
-                     "build it (ninja wringerd), or specify it with --binary");
+    request.PrintError(
+        "wringerd not found next to this program",
+        "build it (ninja wringerd), or specify it with --binary");
     return false;
   }
   if (::access(binary.c_str(), X_OK) != 0) {
-    request.Complain(
+    request.PrintError(
         absl::StrCat("cannot run ", binary, ": ", std::strerror(errno)),
         "--binary must be the path of the wringerd executable");
     return false;
@@ -268,13 +269,13 @@ bool Prepare(const Verb& verb, deploy::Request& request) {
     return true;
   for (const deploy::DeployedNode& node : request.deployment.nodes) {
     if (const auto refusal = deploy::CheckSettings(node)) {
-      request.Complain(refusal->what, refusal->remedy);
+      request.PrintError(refusal->what, refusal->remedy);
       return false;
     }
   }
   const absl::Status hashed = deploy::HashPasswords(&request);
   if (!hashed.ok())
-    request.Complain(hashed.message(), "use a wringerd of the same version");
+    request.PrintError(hashed.message(), "use a wringerd of the same version");
   return hashed.ok();
 }
 
@@ -288,12 +289,12 @@ std::optional<sim::Scenario> LoadDeployed(const CommonOptions& common,
   std::error_code error;
   // WrittenKeys reads the file again, and a pipe would be empty by then.
   if (!std::filesystem::is_regular_file(options.scenario, error)) {
-    Complain(absl::StrCat(options.scenario, " is not a regular file"),
-             "save the scenario in a file; later commands need it too");
+    PrintError(absl::StrCat(options.scenario, " is not a regular file"),
+               "save the scenario in a file; later commands need it too");
   } else if (!sim::Kv(*scenario).deployment) {
-    Complain(absl::StrCat(options.scenario, " has no [deployment] table"),
-             "add a table, for example: [deployment] folder = "
-             "\"/var/lib/wringer/orders\"");
+    PrintError(absl::StrCat(options.scenario, " has no [deployment] table"),
+               "add a table, for example: [deployment] folder = "
+               "\"/var/lib/wringer/orders\"");
   } else {
     return scenario;
   }
@@ -308,27 +309,27 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
       std::find_if(std::begin(kVerbs), std::end(kVerbs),
                    [&](const Verb& v) { return v.name == options.verb; });
   if (verb == std::end(kVerbs)) {
-    return Complain(
+    return PrintError(
         absl::StrCat("unknown deploy subcommand \"", options.verb, "\""),
         "use plan, up, status, restart, add, replace, remove, "
         "rotate, down, rescue, backup or restore");
   }
   if (common.json && verb->name != "status") {
-    return Complain(
+    return PrintError(
         absl::StrCat("deploy ", verb->name, " does not support --json"),
         "use `deploy status --json` for machine-readable output");
   }
   const std::optional<sim::Scenario> scenario = LoadDeployed(common, options);
   if (!scenario) return sim::kUsage;
   if (!Lock(*verb, sim::Kv(*scenario).deployment->folder)) {
-    return Complain("another `deploy` command is running on this cluster",
-                    "wait for it to finish");
+    return PrintError("another `deploy` command is running on this cluster",
+                      "wait for it to finish");
   }
   const absl::StatusOr<deploy::Roster> roster = deploy::LoadRoster(
       sim::Kv(*scenario).deployment->folder, scenario->cluster.nodes);
   if (!roster.ok()) {
-    return Complain(roster.status().message(),
-                    "correct this file, which lists the cluster's nodes");
+    return PrintError(roster.status().message(),
+                      "correct this file, which lists the cluster's nodes");
   }
   deploy::Request request = RequestOf(*scenario, options, *roster);
   request.plans = verb->name == "plan";
@@ -341,16 +342,16 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   if (!change.empty()) {
     if (ReadChange(change, &request.change))
       return ExitCodeOf(verb->run(request));
-    return Complain(absl::StrCat("invalid membership change `",
-                                 absl::StrJoin(change, " "), "`"),
-                    "use add FILE, replace FILE n3, or remove FILE n3");
+    return PrintError(absl::StrCat("invalid membership change `",
+                                   absl::StrJoin(change, " "), "`"),
+                      "use add FILE, replace FILE n3, or remove FILE n3");
   }
   if (verb->run == deploy::BackUp || verb->run == deploy::Restore) {
     return RunWithFolder(*verb, options, &request);
   }
   const std::string unknown = Choose(options.nodes, &request);
   if (!unknown.empty()) {
-    return Complain(
+    return PrintError(
         absl::StrCat("unknown node \"", unknown, "\""),
         absl::StrCat("the nodes are ",
                      absl::StrJoin(request.deployment.nodes, ", ",

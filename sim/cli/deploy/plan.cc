@@ -47,7 +47,7 @@ Outcome ShowPlan(const Request& request) {
   const std::size_t spare = Spare(request, nodes.size());
   const Plan plan = PlanOf(request, states);
   // Do not list steps that `up` would refuse.
-  if (ComplainAbout(request, plan)) return Outcome::kRefused;
+  if (RejectPlan(request, plan)) return Outcome::kRefused;
   std::string text = absl::StrCat(
       request.name, "   ", Counted(nodes.size(), "node"), ", ",
       nodes.front().options.model(), ", ", request.settings.storage.engine,
@@ -78,7 +78,7 @@ Outcome ShowPlan(const Request& request) {
     if (states[i].hangs) text += HowToEnd(request, nodes[i], states[i].pid);
   }
   request.say(text);
-  return ComplainAboutChange(request) ? Outcome::kUnhealthy : Outcome::kDone;
+  return RejectWhileChanging(request) ? Outcome::kUnhealthy : Outcome::kDone;
 }
 
 }  // namespace wringer::cli

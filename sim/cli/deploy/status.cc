@@ -251,7 +251,7 @@ Outcome ShowStatus(const Request& request, bool as_json) {
   const bool restored = absl::c_any_of(
       states, [](const NodeState& state) { return state.restored(); });
   const std::string alarms = Alarms(request, states);
-  const bool well = !ComplainAboutUnfinished(request) && alarms.empty() &&
+  const bool well = !RejectWhileUnfinished(request) && alarms.empty() &&
                     health.problems.empty() &&
                     service.serving == nodes.size() && !restored &&
                     !request.roster.changing();

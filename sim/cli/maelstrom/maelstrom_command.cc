@@ -56,8 +56,8 @@ bool AddProgramSettings(const MaelstromOptions& options, Settings* out) {
   std::error_code error;
   const fs::path program = fs::canonical(options.program, error);
   if (error || !fs::is_regular_file(program, error)) {
-    Complain(absl::StrCat("--bin: file not found: \"", options.program, "\""),
-             "give the path of the program that a node runs");
+    PrintError(absl::StrCat("--bin: file not found: \"", options.program, "\""),
+               "give the path of the program that a node runs");
     return false;
   }
   std::string run = "exec ";
@@ -66,7 +66,7 @@ bool AddProgramSettings(const MaelstromOptions& options, Settings* out) {
       return one.first == program.extension().string();
     });
     if (known == std::end(kInterpreters)) {
-      Complain(
+      PrintError(
           absl::StrCat("--bin: \"", options.program, "\" is not executable"),
           "compile it, or use chmod +x");
       return false;
@@ -101,8 +101,8 @@ bool AddLoadSettings(const MaelstromOptions& options, Settings* out) {
   const bool for_each_node = absl::ConsumeSuffix(&count, "n");
   std::uint32_t clients = 0;
   if (!absl::SimpleAtoi(count, &clients) || clients == 0 || clients > 1000) {
-    Complain("--concurrency must be a number of clients from 1 to 1000",
-             "give a number such as 10, or 2n for two per node");
+    PrintError("--concurrency must be a number of clients from 1 to 1000",
+               "give a number such as 10, or 2n for two per node");
     return false;
   }
   const std::uint32_t keys = options.key_count > 0          ? options.key_count
@@ -124,7 +124,7 @@ bool AddLoadSettings(const MaelstromOptions& options, Settings* out) {
   if (options.availability != "total" &&
       (!absl::SimpleAtod(options.availability, &share) ||
        !(share >= 0 && share <= 1))) {
-    Complain(
+    PrintError(
         "invalid --availability value",
         "give the fraction of requests that must succeed (0 to 1), or total");
     return false;

@@ -54,14 +54,14 @@ std::optional<std::pair<std::string, std::string>> Obstacle(
 int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options) {
   const absl::StatusOr<query::Query> query = query::Parse(options.query);
   if (!query.ok()) {
-    return Complain(query.status().message(),
-                    "docs/database/queries.md describes the language");
+    return PrintError(query.status().message(),
+                      "docs/database/queries.md describes the language");
   }
   const auto scenario =
-      LoadOrComplain(common, options.scenario, options.settings);
+      LoadOrPrintError(common, options.scenario, options.settings);
   if (!scenario) return sim::kUsage;
   if (const auto obstacle = Obstacle(*scenario, *query)) {
-    return Complain(obstacle->first, obstacle->second);
+    return PrintError(obstacle->first, obstacle->second);
   }
   const std::uint64_t seed = ChooseSeed(options.seed, *scenario);
   sim::RunOptions run;
@@ -72,7 +72,8 @@ int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options) {
   const absl::StatusOr<sim::RunResult> result = sim::Run(*scenario, run);
   EndWallLimit();
   if (!result.ok()) {
-    return Complain(result.status().message(), "change the scenario's design");
+    return PrintError(result.status().message(),
+                      "change the scenario's design");
   }
   if (!sim::Kv(*result).answer) {
     Err("INCONCLUSIVE   the run ended before the query completed\n");

@@ -30,7 +30,7 @@
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/stories.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/explain/slow_spells.h"
+#include "sim/explain/slow_periods.h"
 #include "sim/explain/story_question.h"
 #include "sim/harness/record/recorders.h"
 #include "sim/harness/run.h"
@@ -433,7 +433,7 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
   sim::RunOptions run;
   run.seed = chosen->seed;
   const auto result = RunWithProgress(common, scenario, run);
-  if (!result.ok()) return Complain(result.status().message());
+  if (!result.ok()) return PrintError(result.status().message());
   if (result->end == sim::RunEnd::kWallLimit) {
     explanation.undecided = "limits: stopped by run.limits.wall";
     return Print(common, explanation);
@@ -441,9 +441,9 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const sim::Verdict verdict = Judge(scenario, *result);
   const sim::JudgedRun judged{scenario, *result, verdict};
   const sim::Failure failure = FailureOf(judged);
-  for (const sim::SlowSpell& spell :
-       SlowSpells(scenario, *result, sim::Streams(*result),
-                  &explanation.slow_left_out)) {
+  for (const sim::SlowPeriod& spell :
+       SlowPeriods(scenario, *result, sim::Streams(*result),
+                   &explanation.slow_left_out)) {
     explanation.slow.push_back({spell.time.from_ns, "", spell.what, spell.why});
   }
   if (const std::string loop = sim::ExplainerOf(scenario).HiddenWork(*result);
@@ -469,7 +469,7 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const absl::Status again = ExplainFailure(judged, failure, options.cause_runs,
                                             StyleFor(common, 1), &explanation);
   if (!again.ok()) {
-    Complain(again.message());
+    PrintError(again.message());
     return sim::kNotDeterministic;
   }
   return Print(common, explanation);

@@ -64,9 +64,9 @@ int StartDebugger(const sim::Scenario& scenario, const RunOptionsCli& options,
   for (std::string& word : words) args.push_back(word.data());
   args.push_back(nullptr);
   ::execvp("gdb", args.data());
-  return Complain("cannot start gdb",
-                  "apt-get install gdb, or replay with "
-                  "--log all --trace-window FROM..TO");
+  return PrintError("cannot start gdb",
+                    "apt-get install gdb, or replay with "
+                    "--log all --trace-window FROM..TO");
 }
 
 // A capsule from a different build gives only a warning, because the digest
@@ -109,9 +109,9 @@ int CompareWithCapsule(const sim::Scenario& scenario,
                        bool other_host, void (*say)(Slice text)) {
   const auto trail = sim::TrailOf(*scenario.capsule);
   if (!trail.ok()) {
-    return Complain(trail.status().message(),
-                    "use the original capsule, because this one "
-                    "was changed by hand");
+    return PrintError(trail.status().message(),
+                      "use the original capsule, because this one "
+                      "was changed by hand");
   }
   const bool partial = result.end == sim::RunEnd::kStopped ||
                        result.end == sim::RunEnd::kWallLimit;
@@ -171,15 +171,15 @@ bool IsWhole(const sim::Scenario& scenario, const RunOptionsCli& options) {
   if (scenario.capsule) {
     const absl::Status whole = sim::CheckWhole(scenario);
     if (whole.ok()) return true;
-    Complain(whole.message(),
-             "use the original file, or `run` for an edited one");
+    PrintError(whole.message(),
+               "use the original file, or `run` for an edited one");
     return false;
   }
   if (options.seed) return true;
-  Complain(absl::StrCat("\"", options.scenario,
-                        "\" has no [capsule]: it is incomplete or not a "
-                        "capsule"),
-           "use `run`, or `replay` with --seed, for other scenarios");
+  PrintError(absl::StrCat("\"", options.scenario,
+                          "\" has no [capsule]: it is incomplete or not a "
+                          "capsule"),
+             "use `run`, or `replay` with --seed, for other scenarios");
   return false;
 }
 
@@ -196,7 +196,7 @@ std::string SameVerdict(const sim::CapsuleSpec& capsule,
 }  // namespace
 
 int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
-  auto scenario = LoadOrComplain(common, options.scenario, options.settings);
+  auto scenario = LoadOrPrintError(common, options.scenario, options.settings);
   if (!scenario) return sim::kUsage;
   if (!options.expect) scenario->expect = {};
   const std::uint64_t seed = ChooseSeed(options.seed, *scenario);
@@ -230,8 +230,8 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
                       /*in_debugger=*/StopsForDebugging(options));
   if (debugger_failed) return sim::kUsage;
   if (!result.ok()) {
-    return Complain(result.status().message(),
-                    "correct the scenario or the options");
+    return PrintError(result.status().message(),
+                      "correct the scenario or the options");
   }
   if (has_guests && !options.stop_at.empty() &&
       result->end != sim::RunEnd::kStopped) {

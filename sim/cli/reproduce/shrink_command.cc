@@ -97,13 +97,13 @@ class ShrinkSession {
     status_.Clear();
     if (!shrunk.reproduced && interrupted != 0) return sim::kInterrupted;
     if (!shrunk.reproduced && prober_->stopped()) {
-      Complain("the time ran out before the failure was seen again",
-               absl::StrCat("a run takes ", sim::DurationText(first_real_ns_),
-                            "; increase --for"));
+      PrintError("the time ran out before the failure was seen again",
+                 absl::StrCat("a run takes ", sim::DurationText(first_real_ns_),
+                              "; increase --for"));
       return sim::kInconclusive;
     }
     if (!shrunk.reproduced) {
-      return Complain(
+      return PrintError(
           "the failure could not be reproduced",
           absl::StrCat("run `", sim::ProgramName(),
                        " verify` to check that the run is deterministic"));
@@ -222,8 +222,8 @@ class ShrinkSession {
   // returns an error code.
   int Verify(const std::string& path);
   std::string OutputPath() const;
-  // Makes the directory of the output. Complains and returns false if the file
-  // cannot be written, or is the input.
+  // Makes the directory of the output. Prints an error and returns false if the
+  // file cannot be written, or is the input.
   bool PrepareOutput() const;
   void PrintJson(const sim::ShrinkResult& shrunk, const std::string& path,
                  bool verified) const;
@@ -267,40 +267,40 @@ int ShrinkSession::FindFailure() {
         "the worker was killed externally twice (out of memory?)"));
   }
   if (answer.fate == sim::JobFate::kAnswered && !answer.output.empty()) {
-    return Complain(answer.output, "change the scenario's design");
+    return PrintError(answer.output, "change the scenario's design");
   }
   sim::Scenario survived = scenario_;
   if (answer.fate != sim::JobFate::kAnswered) {
     failure_ = FailureOf(answer);
     if (answer.fate != sim::JobFate::kCrashed) {
-      return Complain(
+      return PrintError(
           absl::StrCat(failure_.id, " cannot be shrunk: ", failure_.summary),
           "set run.limits.events below the hang, then replay with --gdb");
     }
     survived.run.limits.events = EventsSurvived();
   }
   const auto result = sim::Run(survived, OptionsOf(survived));
-  if (!result.ok()) return Complain(result.status().message());
+  if (!result.ok()) return PrintError(result.status().message());
   if (!failure_.happened()) {
     const sim::Verdict verdict = Judge(scenario_, *result);
     const sim::JudgedRun judged{scenario_, *result, verdict};
     failure_ = FailureOf(judged);
     if (!failure_.happened() && verdict.undecided()) {
-      Complain(absl::StrCat("there is nothing to shrink: seed ",
-                            sim::SeedText(seed_),
-                            " is inconclusive: ", WhyUndecided(judged)));
+      PrintError(absl::StrCat("there is nothing to shrink: seed ",
+                              sim::SeedText(seed_),
+                              " is inconclusive: ", WhyUndecided(judged)));
       return sim::kInconclusive;
     }
     if (failure_.id == sim::kNotSeen || failure_.id == "expectation/marks") {
-      return Complain(
+      return PrintError(
           absl::StrCat("there is nothing to shrink: ", failure_.summary),
           "a violation can be shrunk, not its absence");
     }
     if (!failure_.happened()) {
-      return Complain(absl::StrCat("there is nothing to shrink: seed ",
-                                   sim::SeedText(seed_), " passes"),
-                      absl::StrCat("find a seed that fails with `",
-                                   sim::ProgramName(), " sweep`"));
+      return PrintError(absl::StrCat("there is nothing to shrink: seed ",
+                                     sim::SeedText(seed_), " passes"),
+                        absl::StrCat("find a seed that fails with `",
+                                     sim::ProgramName(), " sweep`"));
     }
   }
   had_load_ = sim::CountLoad(*result).asked() > 0;
@@ -351,8 +351,8 @@ bool ShrinkSession::PrepareOutput() const {
   const std::filesystem::path path = OutputPath();
   std::error_code error;
   if (std::filesystem::equivalent(path, subject_, error)) {
-    Complain(absl::StrCat("-o would overwrite the input \"", subject_, "\""),
-             "choose another output file");
+    PrintError(absl::StrCat("-o would overwrite the input \"", subject_, "\""),
+               "choose another output file");
     return false;
   }
   std::filesystem::create_directories(path.parent_path(), error);
@@ -423,9 +423,9 @@ std::string ShrinkSession::Examine(sim::ShrinkResult* shrunk) {
 
 int ShrinkSession::Verify(const std::string& path) {
   const auto refuse = [&](int code, const std::string& why) {
-    Complain(absl::StrCat("the saved file ", why),
-             "keep the original scenario and its seed; if the time ran out, "
-             "increase --for");
+    PrintError(absl::StrCat("the saved file ", why),
+               "keep the original scenario and its seed; if the time ran out, "
+               "increase --for");
     return code;
   };
   const auto [saved, diagnostics] = sim::Load(path, {});
@@ -474,7 +474,7 @@ int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
                           seed_,  story_text, besides_};
   const std::string path = OutputPath();
   const absl::Status written = sim::WriteFile(path, RegressionToml(story));
-  if (!written.ok()) return Complain(written.message());
+  if (!written.ok()) return PrintError(written.message());
   const int code = Verify(path);
   const bool verified = code == sim::kHeld;
   status_.Clear();

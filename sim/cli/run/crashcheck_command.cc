@@ -34,19 +34,19 @@ bool AllApply(const CrashcheckOptions& options) {
                                : absl::MakeConstSpan(kForScenario);
   for (const std::string& given : options.given) {
     if (absl::c_linear_search(kForProgram, given)) {
-      Complain(absl::StrCat(given, " applies only to a program"),
-               "a program is tested with --run COMMAND --verify COMMAND");
+      PrintError(absl::StrCat(given, " applies only to a program"),
+                 "a program is tested with --run COMMAND --verify COMMAND");
       return false;
     }
     if (!absl::c_linear_search(others, given)) continue;
     if (given == "--mutant") {
-      Complain("--mutant does not apply to a scenario",
-               "plant a bug with --set 'mutants=[\"NAME\"]'");
+      PrintError("--mutant does not apply to a scenario",
+                 "plant a bug with --set 'mutants=[\"NAME\"]'");
     } else if (scenario) {
-      Complain(absl::StrCat(given, " does not apply to a scenario"),
-               "omit the scenario to check a storage engine alone");
+      PrintError(absl::StrCat(given, " does not apply to a scenario"),
+                 "omit the scenario to check a storage engine alone");
     } else {
-      Complain(
+      PrintError(
           absl::StrCat(given, " applies only to a scenario"),
           "specify a scenario: crashcheck scenarios/smoke/three_nodes.toml");
     }
@@ -61,16 +61,16 @@ std::optional<sim::StorageCheckOptions> Settled(
     const CrashcheckOptions& options) {
   sim::StorageCheckOptions check;
   if (options.journal != "on" && options.journal != "off") {
-    Complain(absl::StrCat("--journal must be on or off, not \"",
-                          options.journal, "\""));
+    PrintError(absl::StrCat("--journal must be on or off, not \"",
+                            options.journal, "\""));
     return std::nullopt;
   }
   if (options.operations == 0) {
-    Complain("--ops must be at least 1");
+    PrintError("--ops must be at least 1");
     return std::nullopt;
   }
   if (options.states == 0) {
-    Complain("--states must be at least 1");
+    PrintError("--states must be at least 1");
     return std::nullopt;
   }
   check.engine =
@@ -83,8 +83,8 @@ std::optional<sim::StorageCheckOptions> Settled(
   for (const std::string& name : options.mutants) {
     const std::optional<Mutant> mutant = FindMutant(name);
     if (!mutant) {
-      Complain(absl::StrCat("unknown mutant \"", name, "\""),
-               "`wringer mutants` lists them");
+      PrintError(absl::StrCat("unknown mutant \"", name, "\""),
+                 "`wringer mutants` lists them");
       return std::nullopt;
     }
     check.mutants.push_back(*mutant);
@@ -92,9 +92,9 @@ std::optional<sim::StorageCheckOptions> Settled(
   if (options.only.empty()) return check;
   const auto path = sim::ParseCrashPath(options.only);
   if (!path) {
-    Complain(absl::StrCat("invalid case \"", options.only, "\""),
-             "give POINT.STATE, such as 17.5, or 17.5/3.1 for a crash during "
-             "recovery");
+    PrintError(absl::StrCat("invalid case \"", options.only, "\""),
+               "give POINT.STATE, such as 17.5, or 17.5/3.1 for a crash during "
+               "recovery");
     return std::nullopt;
   }
   check.only = *path;
@@ -241,7 +241,7 @@ int Crashcheck(const CommonOptions& common, const CrashcheckOptions& options) {
   };
   const auto result = sim::CheckStorage(*check, progress);
   status.Clear();
-  if (!result.ok()) return Complain(result.status().message());
+  if (!result.ok()) return PrintError(result.status().message());
   const int code = result->violation           ? sim::kFinding
                    : result->unreached.empty() ? sim::kHeld
                                                : sim::kInconclusive;

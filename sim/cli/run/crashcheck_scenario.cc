@@ -373,13 +373,13 @@ std::string SweepJson(const CrashcheckOptions& options, std::uint64_t seed,
 int CrashcheckScenario(const CommonOptions& common,
                        const CrashcheckOptions& options) {
   const auto scenario =
-      LoadOrComplain(common, options.scenario, options.settings);
+      LoadOrPrintError(common, options.scenario, options.settings);
   if (!scenario) return sim::kUsage;
   if (scenario->expect.violation) {
-    return Complain("this scenario expects a violation",
-                    "crashcheck requires a scenario that passes");
+    return PrintError("this scenario expects a violation",
+                      "crashcheck requires a scenario that passes");
   }
-  if (options.runs == 0) return Complain("--runs must be at least 1");
+  if (options.runs == 0) return PrintError("--runs must be at least 1");
   const std::uint64_t seed = ChooseSeed(options.seed, *scenario);
   const Style style = StyleFor(common, STDOUT_FILENO);
   if (!common.json && !common.quiet) {
@@ -387,7 +387,7 @@ int CrashcheckScenario(const CommonOptions& common,
   }
   CrashSweep sweep(common, options, *scenario, seed);
   const absl::Status status = sweep.Run();
-  if (!status.ok()) return Complain(status.message());
+  if (!status.ok()) return PrintError(status.message());
   const std::optional<Trial>& failed = sweep.failed();
   std::string replay;
   std::string saved;

@@ -26,7 +26,7 @@
 #include "sim/cli/terminal.h"
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/rules/rules.h"
+#include "sim/scenario/rules/rules.h"
 #include "sim/world/machine/world_setup.h"
 
 namespace wringer::cli {
@@ -69,8 +69,8 @@ bool RunInForeground(Strings words) {
 
 bool RunGdb(const sim::StoppedNode& node) {
   if (node.processes.empty()) {
-    Complain(absl::StrCat(NodeName(node.id), " has no process at this time"),
-             "choose an earlier time with --stop-at, or use --shell");
+    PrintError(absl::StrCat(NodeName(node.id), " has no process at this time"),
+               "choose an earlier time with --stop-at, or use --shell");
     return false;
   }
   const sim::DumpedProcess& process = node.processes.front();
@@ -83,7 +83,7 @@ bool RunGdb(const sim::StoppedNode& node) {
     words.insert(words.end(), {"-iex", "set sysroot " + root});
   }
   if (RunInForeground(words)) return true;
-  Complain("cannot start gdb", "apt-get install gdb");
+  PrintError("cannot start gdb", "apt-get install gdb");
   return false;
 }
 
@@ -151,8 +151,8 @@ bool RunShell(const sim::StoppedNode& node) {
   const bool entered = HasEntered(child);
   ::signal(SIGINT, on_interrupt);
   if (entered) return true;
-  Complain(absl::StrCat("cannot start a shell on ", NodeName(node.id)),
-           "its image needs /bin/bash or /bin/sh");
+  PrintError(absl::StrCat("cannot start a shell on ", NodeName(node.id)),
+             "its image needs /bin/bash or /bin/sh");
   return false;
 }
 
@@ -180,10 +180,10 @@ std::string StopText(const sim::StoppedRun& run) {
 // Returns false after it has printed an error.
 bool OnStop(const RunOptionsCli& options, const sim::StoppedRun& run) {
   if (run.nodes.front().down && (options.gdb || !options.shell)) {
-    Complain(absl::StrCat(options.node.empty() ? "every node" : options.node,
-                          " is down ", run.moment),
-             "choose another time with --stop-at, or inspect its disk with "
-             "--shell");
+    PrintError(absl::StrCat(options.node.empty() ? "every node" : options.node,
+                            " is down ", run.moment),
+               "choose another time with --stop-at, or inspect its disk with "
+               "--shell");
     return false;
   }
   return (!options.gdb || RunGdb(run.nodes.front())) &&
@@ -237,7 +237,7 @@ bool AddGuestDebugging(const CommonOptions& common,
         options.node.empty()) {
       return true;
     }
-    Complain(
+    PrintError(
         "--syscalls, --pcap, --shell and --node require a scenario that runs "
         "programs",
         "use --log, or `replay --gdb`");
@@ -249,7 +249,7 @@ bool AddGuestDebugging(const CommonOptions& common,
     debug.node = sim::ParseNodeName(options.node);
     const std::vector<NodeId> servers = sim::ReplicasOf(scenario);
     if (!absl::c_linear_search(servers, debug.node)) {
-      Complain(
+      PrintError(
           absl::StrCat("--node: unknown server \"", options.node, "\""),
           absl::StrCat("the servers are n1 to ", NodeName(servers.back())));
       return false;

@@ -47,7 +47,7 @@ int WriteRunFiles(const RunOptionsCli& options, sim::PrintedRun run, int code) {
         sim::WriteFile(files.perfetto, reports::PerfettoTrace(report)));
   }
   if (written.ok()) return code;
-  Complain(written.message(), "the verdict is valid, but a file is missing");
+  PrintError(written.message(), "the verdict is valid, but a file is missing");
   return sim::kToolFailed;
 }
 
@@ -81,8 +81,8 @@ int WriteHistory(const std::string& path, const sim::PrintedRun& run,
   if (path.empty()) return code;
   const absl::Status written = sim::WriteFile(path, HistoryText(path, run));
   if (written.ok()) return code;
-  Complain(written.message(),
-           "the verdict is valid, but the history was not written");
+  PrintError(written.message(),
+             "the verdict is valid, but the history was not written");
   return sim::kToolFailed;
 }
 

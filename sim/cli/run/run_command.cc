@@ -35,7 +35,7 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
   OutRunHead(common, subject, scenario, seed);
   const std::int64_t began = sim::HostNanos();
   const auto result = RunWithProgress(common, scenario, *run);
-  if (!result.ok()) return Complain(result.status().message());
+  if (!result.ok()) return PrintError(result.status().message());
   const sim::Verdict verdict = Judge(scenario, *result);
   const std::int64_t real_ns = sim::HostNanos() - began;
   std::string replay = run->replay_line;

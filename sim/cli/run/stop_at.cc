@@ -17,7 +17,7 @@ std::optional<StopAt> ParseStopAt(const std::string& text) {
   if (settings::ParseQuantity(text, settings::Dimension::kDuration, &at).ok()) {
     return StopAt{0, at};
   }
-  Complain(
+  PrintError(
       absl::StrCat("--stop-at: \"", text, "\" is neither an event nor a time"),
       "give an event number such as 48123, or a time such as 7.2s");
   return std::nullopt;

@@ -50,8 +50,8 @@ bool ParseFilter(const std::vector<std::string>& words,
       filter->components.push_back(component);
     } else if (const NodeId node = sim::ParseNodeName(word); node != kNoNode) {
       if (!absl::c_linear_search(nodes, node)) {
-        Complain(absl::StrCat("--log: unknown node \"", word, "\""),
-                 absl::StrCat("this scenario has ", RangesOf(nodes)));
+        PrintError(absl::StrCat("--log: unknown node \"", word, "\""),
+                   absl::StrCat("this scenario has ", RangesOf(nodes)));
         return false;
       }
       filter->nodes.push_back(node);
@@ -60,10 +60,11 @@ bool ParseFilter(const std::vector<std::string>& words,
       for (int i = 0; i < int(env::Component::kCount); ++i) {
         known.push_back(env::ComponentName(env::Component(i)));
       }
-      Complain(absl::StrCat("--log: unknown node or component \"", word, "\""),
-               DidYouMean(
-                   word, known,
-                   "nodes are n1, m1, c1...; components are " + Listed(known)));
+      PrintError(
+          absl::StrCat("--log: unknown node or component \"", word, "\""),
+          DidYouMean(
+              word, known,
+              "nodes are n1, m1, c1...; components are " + Listed(known)));
       return false;
     }
   }

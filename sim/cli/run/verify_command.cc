@@ -138,7 +138,7 @@ int VerifyScenario(const CommonOptions& common, const VerifyOptions& options) {
     OutHead(common, subject, seed);
   }
   const auto both = RunTwice(common, scenario, seed);
-  if (!both.ok()) return Complain(both.status().message());
+  if (!both.ok()) return PrintError(both.status().message());
   Out(common.json ? VerifyJson(subject, seed, *both)
                   : VerifyText(scenario, seed, *both));
   return both->code();

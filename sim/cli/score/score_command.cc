@@ -40,8 +40,8 @@ std::optional<std::vector<Mutant>> Asked(const std::vector<std::string>& names,
       for (std::size_t i = 0; i < kAllMutants; ++i) {
         known.push_back(Info(Mutant(i)).name);
       }
-      Complain(absl::StrCat("unknown mutant \"", name, "\""),
-               DidYouMean(name, known, "`wringer mutants` lists them"));
+      PrintError(absl::StrCat("unknown mutant \"", name, "\""),
+                 DidYouMean(name, known, "`wringer mutants` lists them"));
       return std::nullopt;
     }
     mutants.push_back(*mutant);
@@ -280,7 +280,7 @@ ScoreVerdict VerdictOf(const Score& score, const std::vector<Mutant>& waived) {
 }  // namespace
 
 int ScoreMutants(const CommonOptions& common, const ScoreOptions& options) {
-  if (options.runs == 0) return Complain("--runs must be at least 1");
+  if (options.runs == 0) return PrintError("--runs must be at least 1");
   auto mutants = Asked(options.mutants, /*all_if_empty=*/true);
   const auto waived = Asked(options.may_miss, /*all_if_empty=*/false);
   if (!mutants || !waived) return sim::kUsage;

@@ -135,7 +135,7 @@ std::optional<std::string> OpenBundle(const CommonOptions&,
     status = sim::WriteFile(file, sim::DumpScenario(*capsule));
     if (status.ok()) return file;
   }
-  Complain(
+  PrintError(
       absl::StrCat("cannot open the bundle \"", path, "\": ", status.message()),
       "use a complete file created by `wringer bundle`");
   return std::nullopt;
@@ -143,21 +143,21 @@ std::optional<std::string> OpenBundle(const CommonOptions&,
 
 int Bundle(const CommonOptions& common, const BundleOptions& options) {
   if (sim::image::IsBundle(options.finding)) {
-    return Complain(
+    return PrintError(
         absl::StrCat("\"", options.finding, "\" is already a bundle"),
         "specify a finding, such as results/latest");
   }
   const std::optional<std::string> file = CapsuleNamed(common, options.finding);
   if (!file) return sim::kUsage;
-  std::optional<sim::Scenario> capsule = LoadOrComplain(common, *file, {});
+  std::optional<sim::Scenario> capsule = LoadOrPrintError(common, *file, {});
   if (!capsule) return sim::kUsage;
   if (!capsule->capsule || !capsule->seed) {
-    return Complain(absl::StrCat("\"", *file, "\" is not a capsule"),
-                    "specify a finding, such as results/latest");
+    return PrintError(absl::StrCat("\"", *file, "\" is not a capsule"),
+                      "specify a finding, such as results/latest");
   }
   if (capsule->system != "programs") {
-    return Complain("only findings with system = \"programs\" can be bundled",
-                    absl::StrCat("send ", *file, " itself"));
+    return PrintError("only findings with system = \"programs\" can be bundled",
+                      absl::StrCat("send ", *file, " itself"));
   }
   const std::string path =
       options.output.empty()
@@ -167,10 +167,10 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
   const absl::StatusOr<sim::RunResult> result =
       RepeatCapsule(*capsule, /*audit=*/true);
   if (!result.ok()) {
-    Complain(absl::StrCat("the finding does not replay here: ",
-                          result.status().message()),
-             "bundle it in the directory and on the machine where it was "
-             "found; `replay` shows the differences");
+    PrintError(absl::StrCat("the finding does not replay here: ",
+                            result.status().message()),
+               "bundle it in the directory and on the machine where it was "
+               "found; `replay` shows the differences");
     return absl::IsAborted(result.status()) ? sim::kNotDeterministic
                                             : sim::kUsage;
   }
@@ -179,9 +179,9 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
   if (!contents.ok()) {
     if (std::filesystem::is_regular_file(path, error))
       std::filesystem::remove(path, error);
-    return Complain(absl::StrCat("cannot write \"", path,
-                                 "\": ", contents.status().message()),
-                    "check the free space and the permissions");
+    return PrintError(absl::StrCat("cannot write \"", path,
+                                   "\": ", contents.status().message()),
+                      "check the free space and the permissions");
   }
   Out(absl::StrCat("Wrote ", path, " (",
                    SizeText(std::filesystem::file_size(path, error)),
@@ -194,7 +194,7 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
       unpacked.ok() ? RepeatCapsule(*unpacked, /*audit=*/false).status()
                     : unpacked.status();
   if (!same.ok()) {
-    Complain(
+    PrintError(
         absl::StrCat("the bundle does not replay: ", same.message()),
         "please report this; `replay --syscalls FILE` of the bundle and of the "
         "finding shows the first difference");

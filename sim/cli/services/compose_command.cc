@@ -120,12 +120,12 @@ std::string NextSteps(const sim::ComposeScenario& scenario,
 int InitFromCompose(const ComposeOptions& options, const std::string& output) {
   std::error_code error;
   if (std::filesystem::exists(std::filesystem::symlink_status(output, error))) {
-    return Complain(absl::StrCat("\"", output, "\" already exists"),
-                    "choose another name with -o FILE");
+    return PrintError(absl::StrCat("\"", output, "\" already exists"),
+                      "choose another name with -o FILE");
   }
   const absl::StatusOr<std::string> text = sim::ReadWholeFile(options.from);
   if (!text.ok())
-    return Complain(text.status().message(), "name a Compose file");
+    return PrintError(text.status().message(), "name a Compose file");
   const bool is_resolved =
       absl::StartsWith(absl::StripAsciiWhitespace(*text), "{");
   const absl::StatusOr<ComposeFiles> files =
@@ -140,13 +140,13 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
                         .start_date = NewStartDate()})
                  : files.status();
   if (!scenario.ok()) {
-    return Complain(absl::StrCat("cannot use \"", options.from,
-                                 "\": ", scenario.status().message()),
-                    "--from also takes a file with the output of `docker "
-                    "compose config --format json` (Compose 2 or later)");
+    return PrintError(absl::StrCat("cannot use \"", options.from,
+                                   "\": ", scenario.status().message()),
+                      "--from also takes a file with the output of `docker "
+                      "compose config --format json` (Compose 2 or later)");
   }
   if (!scenario->secrets.empty() && !options.keep_secrets) {
-    return Complain(
+    return PrintError(
         absl::StrCat("these values may be secrets from your environment:\n  ",
                      absl::StrJoin(scenario->secrets, "\n  "),
                      "\nThey would be in the scenario, and in every capsule "
@@ -155,8 +155,9 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
   }
   if (const absl::Status written = sim::WriteFile(output, scenario->toml);
       !written.ok()) {
-    return Complain(written.message(),
-                    "the directory of the -o file must exist and be writable");
+    return PrintError(
+        written.message(),
+        "the directory of the -o file must exist and be writable");
   }
   Out(NextSteps(*scenario, output));
   return sim::kHeld;

@@ -40,8 +40,8 @@ std::string InstallSteps(Slice text) {
 
 int WriteFirst(Slice source, const std::string& path) {
   if (IsThere(path)) {
-    return Complain(absl::StrCat("\"", path, "\" already exists"),
-                    "choose another name with -o FILE");
+    return PrintError(absl::StrCat("\"", path, "\" already exists"),
+                      "choose another name with -o FILE");
   }
   const auto all = EmbeddedScenarios();
   const auto file = absl::c_find_if(
@@ -52,8 +52,9 @@ int WriteFirst(Slice source, const std::string& path) {
                                 {{"start_date = \"2024-01-01\"",
                                   "start_date = \"" + NewStartDate() + "\""}}));
   if (!written.ok()) {
-    return Complain(written.message(),
-                    "the directory of the -o file must exist and be writable");
+    return PrintError(
+        written.message(),
+        "the directory of the -o file must exist and be writable");
   }
   Out(absl::StrCat("Wrote ", path,
                    ". See its comments for things to try. To run it:\n  ",
@@ -83,11 +84,12 @@ int WriteSystem(const std::string& name, const std::string& path) {
   if (close.size() == 1 && !close_source.empty()) {
     return WriteFirst(close_source, path);
   }
-  return Complain(absl::StrCat("unknown example \"", name, "\""),
-                  close.size() > 1
-                      ? absl::StrCat("choose one of: ", Listed(close))
-                      : WithSuggestion(name, known,
-                                       absl::StrCat("known: ", Listed(known))));
+  return PrintError(
+      absl::StrCat("unknown example \"", name, "\""),
+      close.size() > 1
+          ? absl::StrCat("choose one of: ", Listed(close))
+          : WithSuggestion(name, known,
+                           absl::StrCat("known: ", Listed(known))));
 }
 
 // The files get the paths that they have in the source tree, so that the
@@ -103,8 +105,8 @@ int WriteGallery(const std::filesystem::path& folder) {
     absl::Status status = sim::MakeFolder(path.parent_path());
     if (status.ok()) status = sim::WriteFile(path, file.text);
     if (!status.ok()) {
-      return Complain(status.message(),
-                      "give -o a directory that can be written");
+      return PrintError(status.message(),
+                        "give -o a directory that can be written");
     }
   }
   Out(absl::StrCat(

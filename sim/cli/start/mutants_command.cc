@@ -55,7 +55,7 @@ int ListMutants(const CommonOptions& common, const MutantsOptions& options) {
       mutants.push_back(one);
   }
   if (mutants.empty()) {
-    return Complain(
+    return PrintError(
         absl::StrCat("no planted bug mentions \"", options.word, "\""),
         "omit the word to list all");
   }

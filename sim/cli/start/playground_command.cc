@@ -47,13 +47,13 @@ int ServePlayground(const PlaygroundOptions& options) {
   const std::string folder =
       options.folder.empty() ? FolderOfPlayground() : options.folder;
   if (folder.empty()) {
-    return Complain("the playground is not built",
-                    "run `scripts/wringer playground` to build it");
+    return PrintError("the playground is not built",
+                      "run `scripts/wringer playground` to build it");
   }
   std::error_code error;
   if (!fs::is_directory(folder, error)) {
-    return Complain(absl::StrCat("--dir: directory not found: ", folder),
-                    "omit --dir to serve the playground of this build");
+    return PrintError(absl::StrCat("--dir: directory not found: ", folder),
+                      "omit --dir to serve the playground of this build");
   }
   const std::string port = absl::StrCat(options.port);
   const std::string address = absl::StrCat("http://127.0.0.1:", port, "/");
@@ -64,12 +64,12 @@ int ServePlayground(const PlaygroundOptions& options) {
   // no module from its working directory or from PYTHONPATH.
   const std::string served = fs::absolute(folder, error).string();
   if (!error) fs::current_path("/", error);
-  if (error) return Complain(absl::StrCat(folder, ": ", error.message()));
+  if (error) return PrintError(absl::StrCat(folder, ": ", error.message()));
   if (options.open) OpenBrowser(address);
   ::execlp("python3", "python3", "-I", "-m", "http.server", "--bind",
            "127.0.0.1", "--directory", served.c_str(), port.c_str(), nullptr);
-  Complain(absl::StrCat("cannot start python3: ", std::strerror(errno)),
-           absl::StrCat("any other web server can serve ", folder));
+  PrintError(absl::StrCat("cannot start python3: ", std::strerror(errno)),
+             absl::StrCat("any other web server can serve ", folder));
   return sim::kToolFailed;
 }
 

@@ -2,7 +2,7 @@ wringer_library(
   sim_program_verdict
   SOURCES
     causes.cc
-    cure.cc
+    suggested_fix.cc
     explain.cc
     further_tests.cc
     late_disk.cc

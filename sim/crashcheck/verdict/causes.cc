@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/program/moments.h"
-#include "sim/crashcheck/verdict/cure.h"
 #include "sim/crashcheck/verdict/explain.h"
 #include "sim/crashcheck/verdict/smallest_loss.h"
+#include "sim/crashcheck/verdict/suggested_fix.h"
 #include "sim/linux/tracer/stack_reader.h"
 
 namespace wringer::sim {
@@ -161,12 +161,12 @@ class CauseFinder {
     WR_ASSIGN_OR_RETURN(
         SmallestLoss loss,
         reducer.Reduce(run_.states.crashes[failed.front()], finding.message));
-    Cure cure = {.cause = key,
-                 .trigger = "",
-                 .sync = "",
-                 .advice = run_.advice,
-                 .syncs = {}};
-    if (run_.advice.empty()) cure = DeriveCure(run_.recording, loss);
+    SuggestedFix cure = {.cause = key,
+                         .trigger = "",
+                         .sync = "",
+                         .advice = run_.advice,
+                         .syncs = {}};
+    if (run_.advice.empty()) cure = SuggestFix(run_.recording, loss);
     if (const auto known = by_cause_.find(cure.cause);
         known != by_cause_.end()) {
       closed_.insert(key);
@@ -204,7 +204,7 @@ class CauseFinder {
 
   // Syncs that are missing at the same place, and with the same message, are
   // one finding.
-  void Add(const Cure& cure, ProgramFinding finding) {
+  void Add(const SuggestedFix& cure, ProgramFinding finding) {
     std::size_t index = findings_.size();
     if (!cure.sync.empty()) {
       index = by_trigger_

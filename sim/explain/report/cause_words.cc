@@ -99,7 +99,7 @@ std::string MethodText(const RunResult& result, const Incident& incident,
                       "; --cause-runs allows more runs.");
 }
 
-std::string PriceText(const Price& then, const Price& now) {
+std::string WriteCostText(const WriteCost& then, const WriteCost& now) {
   using reports::ShortDuration;
   if (then.write == 0 || now.write == 0) return "";
   if (now.lost_leader && then.has_leader && !then.lost_leader) {
@@ -141,7 +141,7 @@ reports::ReportCauses ReportCausesOf(const JudgedRun& run,
     if (!one.needed_setting.empty()) settings.push_back(one.needed_setting);
     std::string detail =
         causes.bug ? "This only avoids the failure; it does not fix its cause."
-                   : PriceText(one.price, PriceOf(run.result));
+                   : WriteCostText(one.price, WriteCostOf(run.result));
     if (one.clients > 0) {
       absl::StrAppend(&detail, " The clients then complete less work, so it ",
                       "was also tested with ", one.clients, " clients.");

@@ -12,12 +12,12 @@
 #include "reports/render/story.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/incident.h"
-#include "sim/explain/liveness_words.h"
+#include "sim/explain/liveness_messages.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/rules/guarantees.h"
+#include "sim/scenario/rules/guarantees.h"
 #include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {

@@ -16,7 +16,7 @@
 #include "sim/explain/explainer.h"
 #include "sim/explain/incident.h"
 #include "sim/explain/report/program.h"
-#include "sim/explain/slow_spells.h"
+#include "sim/explain/slow_periods.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
@@ -390,13 +390,13 @@ FaultWords WordsFor(const LedgerEntry& entry) {
 std::vector<ReportEvidence> SlowPartsOf(const PrintedRun& run,
                                         const reports::RunReport& report) {
   struct Group {
-    SlowSpell worst;
+    SlowPeriod worst;
     std::vector<std::string> starts;
   };
   std::vector<std::pair<std::string, Group>> groups;
   std::size_t left_out = 0;
-  for (const SlowSpell& spell :
-       SlowSpells(run.scenario, run.result, Streams(run.result), &left_out)) {
+  for (const SlowPeriod& spell :
+       SlowPeriods(run.scenario, run.result, Streams(run.result), &left_out)) {
     const std::string work = spell.known ? "" : WorkIn(report, spell.time);
     const std::string why = work.empty() ? spell.why : work;
     auto group = absl::c_find_if(

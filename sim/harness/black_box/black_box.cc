@@ -300,7 +300,7 @@ DeathReport BlackBox::Kill(NodeId node, Death death,
     death = Death::kOsCrash;
   }
   const DeathReport report = StopServer(&victim, death, choice);
-  DiskOwner(node).node_disk().TellLosses();
+  DiskOwner(node).node_disk().NotifyDataLoss();
   if (death != Death::kWipe && !IsClient(node)) KeepDisk(&victim);
   for (RunObserver* run_observer : testbed_.options.run_observers) {
     run_observer->OnNodeStopped({.node = node,

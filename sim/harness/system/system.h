@@ -18,6 +18,7 @@
 #include "engine/settings/schema.h"
 #include "sim/harness/system/nemesis_facts.h"
 #include "sim/scenario/scenario.h"
+#include "sim/scenario/system_schema.h"
 
 namespace wringer::sim {
 
@@ -29,34 +30,6 @@ struct RunResult;
 class Explainer;  // sim/explain/explainer.h
 class Inspector;  // sim/verdict/inspector.h
 class Recorders;  // sim/harness/record/recorders.h
-
-// What the judge and the reports must know of a system in one scenario.
-struct SystemTraits {
-  // The simulator sees inside the nodes: their logs, their stores, and which of
-  // them the system needs. Otherwise it sees only what they report.
-  bool transparent = false;
-  bool has_log = false;     // writes have positions in a replicated log
-  bool has_leader = false;  // without a leader, nothing is served
-  bool sharded = false;     // several groups divide the keys
-  bool one_copy = false;    // no key has replicas that could differ
-  bool uses_config_service = false;
-  bool sheds_load = false;  // under overload, goodput stays near capacity
-  bool syncs_before_ack = true;
-  // Otherwise a power loss may leave files that a node must refuse.
-  bool syncs_its_store = true;
-  // How long a node waits for a response from another, and the key that says
-  // so.
-  Nanos node_timeout = 0;
-  Slice node_timeout_key{};
-};
-
-struct SystemWords {
-  std::string title;           // the subject of a headline: "Raft"
-  std::string summary;         // "raft, WAL group commit (2 ms)"
-  std::string design_class{};  // the names of its guarantees; may be empty
-  std::string model{};  // groups the runs of a campaign; empty: System::name()
-  std::string weakness{};  // appended to the reason of a waiver
-};
 
 // The user's options for the swarm.
 struct SwarmChoice {
@@ -82,31 +55,8 @@ struct Alternative {
   std::string text;
 };
 
-// A check of a scenario across tables. It is skipped if one of the tables in
-// `reads` has an error.
-struct CrossCheck {
-  void (*check)(const Scenario&, settings::DiagnosticsByPath*);
-  std::vector<Slice> reads;
-  // It also reads the faults. What it says about invalid ones is dropped.
-  bool reads_valid_faults = false;
-};
-
-class System {
+class System : public SystemSchema {
  public:
-  virtual ~System() = default;
-
-  // The value of the key `system` in its scenarios.
-  virtual Slice name() const = 0;
-
-  // ---- its scenarios ----
-  // The keys that they may have. The table describes a Scenario.
-  virtual const settings::Table& table() const = 0;
-  // Sets the values that `document` leaves open, where the table has no
-  // default.
-  virtual void SetDefaults(const settings::DocValue& document,
-                           Scenario* scenario) const = 0;
-  // Checks in addition to those of the world and the faults.
-  virtual std::vector<CrossCheck> Checks() const = 0;
   // Removes passwords, before the scenario is copied into results and reports.
   virtual void RemoveSecrets(Scenario*) const {}
 
@@ -118,9 +68,8 @@ class System {
       Testbed* testbed) const = 0;
 
   // ---- its guarantees ----
-  virtual SystemTraits TraitsOf(const Scenario& scenario) const = 0;
   // What it may violate under faults of these kinds, as bits of Guarantee
-  // (sim/verdict/rules/guarantees.h). [expect] overrides it.
+  // (sim/scenario/rules/guarantees.h). [expect] overrides it.
   virtual std::uint8_t MayViolate(const Scenario&,
                                   const std::vector<FaultKind>&) const {
     return 0;
@@ -128,13 +77,12 @@ class System {
   // Null for a black box.
   virtual const Inspector* inspector() const { return nullptr; }
   // Why one missing node stops its reads or its writes; ok() if it does not.
-  virtual settings::InputError WhyOneStops(const Scenario&,
-                                           bool /*reads*/) const {
+  virtual settings::InputError SinglePointOfFailure(const Scenario&,
+                                                    bool /*reads*/) const {
     return {};
   }
 
   // ---- its reports ----
-  virtual SystemWords WordsFor(const Scenario& scenario) const = 0;
   virtual const Recorders& recorders() const = 0;
   // Null for a black box.
   virtual const Explainer* explainer() const { return nullptr; }
@@ -155,10 +103,6 @@ class System {
 
   // ---- its campaigns ----
   virtual NemesisFacts NemesisFactsOf(const Scenario& scenario) const = 0;
-  // The tables in which DrawSwarm may change settings; fuzz.vary names them.
-  virtual std::vector<Slice> FuzzableKeys() const {
-    return {"network", "disk", "clocks", "workload"};
-  }
   // True if the setting describes the world around the system or its load, and
   // not its design.
   virtual bool IsEnvironment(Slice /*path*/) const { return true; }
@@ -190,42 +134,16 @@ class System {
       const Scenario&) const {
     return {};
   }
-
-  // True if its scenarios may have this key, such as "workload.script".
-  bool HasKey(Slice path) const {
-    return settings::FindField(table(), path) != nullptr;
-  }
 };
 
-// Makes a system known to this process while the registration lives. A scenario
-// without the key `system` belongs to the newest default. Not thread-safe.
-class SystemRegistration {
- public:
-  enum Use : std::uint8_t { kByName, kDefault };
-  // `system` must outlive this object.
-  SystemRegistration(const System* system, Use use);
-  ~SystemRegistration();
-  SystemRegistration(const SystemRegistration&) = delete;
-  SystemRegistration& operator=(const SystemRegistration&) = delete;
-
-  const System* const system;
-  const Use use;
-};
-
-// Null if there is no such system.
-const System* FindSystem(Slice name);
-std::vector<Slice> SystemNames();
 // REQUIRES: the program has linked or registered one.
-const System& DefaultSystem();
-// REQUIRES: the scenario's system is registered; the parser checks that.
-const System& SystemOf(const Scenario& scenario);
-
-inline SystemTraits TraitsOf(const Scenario& scenario) {
-  return SystemOf(scenario).TraitsOf(scenario);
+inline const System& DefaultSystem() {
+  return static_cast<const System&>(DefaultSchema());
 }
-
-// The members of the config service; none if the system uses none.
-std::vector<NodeId> ConfigNodesOf(const Scenario& scenario);
+// REQUIRES: the scenario's system is registered; the parser checks that.
+inline const System& SystemOf(const Scenario& scenario) {
+  return static_cast<const System&>(SchemaOf(scenario));
+}
 
 }  // namespace wringer::sim
 

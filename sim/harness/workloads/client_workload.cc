@@ -70,12 +70,12 @@ auto ClientWorkload::RunFreshClient(NodeId only, Task task)
   const NodeId client = clients_.FinalMachine();
   // These stay valid for the fiber, which ends before this function returns.
   std::optional<Failure> failure;
-  const Visitor* running = nullptr;
+  const RetryingClient* running = nullptr;
   bool done = false;
   Spawn(client,
         only == kNoNode ? clients_.ServersOf(client) : std::vector{only},
         NodeId(ids_.back().value() + ++fresh_clients_), [&](Client* worker) {
-          Visitor visitor(testbed_.world.node(client), worker);
+          RetryingClient visitor(testbed_.world.node(client), worker);
           running = &visitor;
           failure = task(&visitor);
           running = nullptr;
@@ -122,7 +122,7 @@ absl::Status ClientWorkload::AwaitFirstRequest(
   const NodeId client = clients_.FinalMachine();
   absl::Status last = absl::UnknownError("no response");
   Spawn(client, clients_.ServersOf(client), client, [&](Client* first) {
-    Visitor visitor(testbed_.world.node(client), first);
+    RetryingClient visitor(testbed_.world.node(client), first);
     while (!(last = visitor.Prepare(plan_.pings.back())).ok()) {
     }
   });
@@ -131,7 +131,7 @@ absl::Status ClientWorkload::AwaitFirstRequest(
   clients_.StopClient(client);
   if (!last.ok()) return last;
   for (const NodeId node : PinnedNodes()) {
-    RunFreshClient(node, [&](Visitor* visitor) {
+    RunFreshClient(node, [&](RetryingClient* visitor) {
       for (const Request request : plan_.pings) {
         if (visitor->Ping(request, kFewAttempts)) continue;
         served_at_start_[request].insert(node);
@@ -262,7 +262,7 @@ void ClientWorkload::AddNodesThatServedLater() {
   }
 }
 
-auto ClientWorkload::Visit(NodeId node, Visitor* visitor,
+auto ClientWorkload::Visit(NodeId node, RetryingClient* visitor,
                            std::map<Request, UnreadyNode>* first_lost)
     -> std::optional<Failure> {
   const bool must_serve = duty_ == NodeDuty::kServe;
@@ -296,7 +296,7 @@ void ClientWorkload::VisitNodes() {
   AddNodesThatServedLater();
   std::map<Request, UnreadyNode> first_lost;
   for (const NodeId node : PinnedNodes()) {
-    const auto failure = RunFreshClient(node, [&](Visitor* visitor) {
+    const auto failure = RunFreshClient(node, [&](RetryingClient* visitor) {
       return Visit(node, visitor, &first_lost);
     });
     if (!failure) continue;
@@ -317,7 +317,7 @@ void ClientWorkload::VisitNodes() {
 
 void ClientWorkload::CountServingNodes() {
   // After a script, nothing has waited for an election yet.
-  const auto down = RunFreshClient(kNoNode, [this](Visitor* visitor) {
+  const auto down = RunFreshClient(kNoNode, [this](RetryingClient* visitor) {
     return visitor->Ping(plan_.pings.back(), FullLimit(/*any_node=*/true));
   });
   if (down) return facts_.unanswered.push_back(down->request);
@@ -357,7 +357,7 @@ NodeSample ClientWorkload::Resample(const NodeSample& sample) {
   ShutDown();
   NodeSample result{sample.node, sample.request, sample.key};
   result.counted = sample.counted;
-  RunFreshClient(sample.node, [&](Visitor* visitor) {
+  RunFreshClient(sample.node, [&](RetryingClient* visitor) {
     if (sample.counted) {
       result.calls = {.ok = !visitor->Ping(sample.request, kCountedAttempts),
                       .all = 1};
@@ -387,7 +387,7 @@ void ClientWorkload::SampleNodes() {
     });
     if (requests.empty()) continue;
     std::vector<NodeSample> doubtful;
-    RunFreshClient(node, [&](Visitor* visitor) {
+    RunFreshClient(node, [&](RetryingClient* visitor) {
       for (const Request request : requests) {
         // To connect, or to find the leader.
         visitor->Ping(
@@ -471,7 +471,7 @@ bool ClientWorkload::ReadEachNode() {
                                                           : RetryLimit{1};
   std::map<NodeId, StringMap<std::string>> values;
   for (const NodeId node : PinnedNodes()) {
-    const auto failure = RunFreshClient(node, [&](Visitor* reader) {
+    const auto failure = RunFreshClient(node, [&](RetryingClient* reader) {
       return reader->ReadAll(limit, &values[node]);
     });
     if (cut_short()) return false;
@@ -488,8 +488,9 @@ bool ClientWorkload::ReadEachNode() {
   for (const auto& [node, its_values] : values) {
     if (its_values == values.rbegin()->second) continue;
     StringMap<std::string> again;
-    RunFreshClient(
-        node, [&](Visitor* reader) { return reader->ReadAll(limit, &again); });
+    RunFreshClient(node, [&](RetryingClient* reader) {
+      return reader->ReadAll(limit, &again);
+    });
   }
   return !values.empty();
 }
@@ -518,7 +519,7 @@ void ClientWorkload::ReadEverything() {
   loop.RunTo(testbed_.world.now() + plan_.idle_time);
   if (!ReadEachNode()) {
     StringMap<std::string> values;
-    const auto failure = RunFreshClient(kNoNode, [&](Visitor* reader) {
+    const auto failure = RunFreshClient(kNoNode, [&](RetryingClient* reader) {
       return reader->ReadAll(FullLimit(/*any_node=*/true), &values);
     });
     if (failure) return facts_.unanswered.push_back(failure->request);
@@ -528,7 +529,7 @@ void ClientWorkload::ReadEverything() {
 
 void ClientWorkload::ProbeRequests() {
   if (facts_.final_reads.status != FinalReadFacts::Status::kComplete) return;
-  const auto failure = RunFreshClient(kNoNode, [this](Visitor* writer) {
+  const auto failure = RunFreshClient(kNoNode, [this](RetryingClient* writer) {
     return writer->RewriteAll(FullLimit(/*any_node=*/true));
   });
   if (failure) facts_.unanswered.push_back(failure->request);

@@ -22,7 +22,7 @@
 #include "sim/harness/deployment.h"
 #include "sim/harness/workloads/call_recorder.h"
 #include "sim/harness/workloads/open_loop.h"
-#include "sim/harness/workloads/visitor.h"
+#include "sim/harness/workloads/retrying_client.h"
 
 namespace wringer::sim {
 
@@ -48,8 +48,8 @@ class ClientWorkload final : public Workload {
   NodeSample Resample(const NodeSample& sample) override;
 
  private:
-  using Failure = Visitor::Failure;
-  using Task = std::function<std::optional<Failure>(Visitor*)>;
+  using Failure = RetryingClient::Failure;
+  using Task = std::function<std::optional<Failure>(RetryingClient*)>;
   struct Success {
     NodeId node;  // kNoNode if unknown
     Nanos latency = 0;
@@ -73,7 +73,7 @@ class ClientWorkload final : public Workload {
   void AddNodesThatServedLater();
   // Returns the first request that failed although the node had to serve it.
   // It has a key if the node refuses only that write.
-  std::optional<Failure> Visit(NodeId node, Visitor* visitor,
+  std::optional<Failure> Visit(NodeId node, RetryingClient* visitor,
                                std::map<Request, UnreadyNode>* first_lost);
   void VisitNodes();
   void CountServingNodes();

@@ -1,4 +1,4 @@
-// How each syscall is treated. sim/linux/calls fills the table. The seccomp
+// How each syscall is treated. sim/linux/syscalls fills the table. The seccomp
 // filter and the compatibility page are both derived from it.
 #ifndef WR_SIM_LINUX_KERNEL_CALL_TABLE_H_
 #define WR_SIM_LINUX_KERNEL_CALL_TABLE_H_

@@ -14,7 +14,7 @@ namespace {
 
 constexpr char kPageIntroduction[] = R"(# Linux compatibility
 
-<!-- Generated from the tables in sim/linux/calls. To update it, run sim_guest_test with WRINGER_UPDATE_GOLDEN=1. -->
+<!-- Generated from the tables in sim/linux/syscalls. To update it, run sim_guest_test with WRINGER_UPDATE_GOLDEN=1. -->
 
 This page lists how Wringer treats each syscall, socket option, message flag and ioctl of a guest on x86-64.
 [The supervisor's README](../../sim/linux/README.md) describes the simulated machine and its other limits.

@@ -14,10 +14,10 @@
 #include "absl/strings/str_replace.h"
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
-#include "sim/linux/calls/calls.h"
-#include "sim/linux/calls/proc_files.h"
 #include "sim/linux/guests.h"
 #include "sim/linux/supervisor/node_storage.h"
+#include "sim/linux/syscalls/calls.h"
+#include "sim/linux/syscalls/proc_files.h"
 #include "sim/linux/tracer/host_io.h"
 
 namespace wringer::sim::guest {

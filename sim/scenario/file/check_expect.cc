@@ -3,8 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/suggest.h"
 #include "engine/settings/units.h"
-#include "sim/harness/system/system.h"
 #include "sim/scenario/file/checks.h"
+#include "sim/scenario/system_schema.h"
 
 namespace wringer::sim {
 namespace {
@@ -102,7 +102,7 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
 
 void CheckFuzz(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (!s.fuzz) return;
-  const std::vector<Slice> tables = SystemOf(s).FuzzableKeys();
+  const std::vector<Slice> tables = SchemaOf(s).FuzzableKeys();
   for (std::size_t i = 0; i < s.fuzz->vary.size(); ++i) {
     const std::string& name = s.fuzz->vary[i];
     if (absl::c_linear_search(tables, name)) continue;

@@ -5,11 +5,11 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/suggest.h"
 #include "engine/settings/units.h"
-#include "sim/harness/system/system.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/random_kinds.h"
+#include "sim/scenario/system_schema.h"
 
 namespace wringer::sim {
 namespace {
@@ -105,7 +105,7 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
     case FaultTrigger::Kind::kRole:
       if (!HasRoles(s)) {
         diagnostics->Error(when + ".role",
-                           absl::StrCat("the ", SystemOf(s).WordsFor(s).model,
+                           absl::StrCat("the ", SchemaOf(s).WordsFor(s).model,
                                         " model has no leader or followers"),
                            "wait for an event or a time instead");
       }
@@ -197,7 +197,7 @@ void CheckVictims(const Scenario& s, const FaultSpec& fault,
     } else if (NeedsLeader(target) && !HasRoles(s)) {
       diagnostics->Warning(
           at,
-          absl::StrCat("the ", SystemOf(s).WordsFor(s).model,
+          absl::StrCat("the ", SchemaOf(s).WordsFor(s).model,
                        " model has no \"", NameOf(target.role),
                        "\": this fault affects no node"),
           "name a node, \"any\" or \"minority\" to have an effect with every "

@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
 #include "engine/settings/units.h"
-#include "sim/harness/system/system.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"
+#include "sim/scenario/system_schema.h"
 
 namespace wringer::sim {
 namespace {

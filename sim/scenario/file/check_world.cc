@@ -3,10 +3,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/settings/units.h"
-#include "sim/harness/system/system.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"
+#include "sim/scenario/system_schema.h"
 
 namespace wringer::sim {
 namespace {

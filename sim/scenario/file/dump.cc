@@ -1,15 +1,15 @@
 #include "engine/settings/dump.h"
 
 #include "absl/strings/str_cat.h"
-#include "sim/harness/system/named_nodes.h"
-#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
+#include "sim/scenario/named_nodes.h"
+#include "sim/scenario/system_schema.h"
 
 namespace wringer::sim {
 
 std::string DumpDifferences(const Scenario& scenario) {
   UseNodeNames(scenario);
-  const settings::Table& table = SystemOf(scenario).table();
+  const settings::Table& table = SchemaOf(scenario).table();
   Scenario standard = *static_cast<const Scenario*>(table.defaults());
   // A written mix has no default weights.
   if (scenario.workload.mix != standard.workload.mix) {
@@ -25,7 +25,7 @@ std::string DumpDifferences(const Scenario& scenario) {
 
 std::string DumpScenario(const Scenario& scenario) {
   UseNodeNames(scenario);
-  return Dump(SystemOf(scenario).table(), &scenario);
+  return Dump(SchemaOf(scenario).table(), &scenario);
 }
 
 std::string DumpScenario(const Scenario& scenario, std::uint64_t seed) {

@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/settings/toml_text.h"
-#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/scenario/system_schema.h"
 
 namespace wringer::sim {
 namespace {
@@ -65,7 +65,7 @@ std::string JsonOf(const Table& table, std::size_t depth) {
 }  // namespace
 
 std::string ScenarioJsonSchema() {
-  const std::string body = JsonOf(DefaultSystem().table(), 0);
+  const std::string body = JsonOf(DefaultSchema().table(), 0);
   return absl::StrCat(
       "{\"$schema\": \"https://json-schema.org/draft/2020-12/schema\",\n"
       "  \"title\": \"Wringer scenario, format ",

@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/scenario/system_schema.h"
 
 namespace wringer::sim {
 namespace {
@@ -104,14 +104,14 @@ void Describe(const Table& table, const std::string& path, bool row,
 
 std::string ScenarioReference() {
   std::string out;
-  Describe(DefaultSystem().table(), "", false, &out);
+  Describe(DefaultSchema().table(), "", false, &out);
   return out;
 }
 
-std::string ReferenceOf(const System& system) {
+std::string ReferenceOf(const SystemSchema& system) {
   Table own = system.table();
   std::erase_if(own.fields, [](const Field& field) {
-    const Field* const usual = DefaultSystem().table().Find(field.key);
+    const Field* const usual = DefaultSchema().table().Find(field.key);
     return usual != nullptr && usual->table == field.table;
   });
   std::string out;

@@ -4,13 +4,13 @@
 
 #include <string>
 
-#include "sim/harness/system/system.h"
+#include "sim/scenario/system_schema.h"
 
 namespace wringer::sim {
 
 // Like ScenarioReference (scenario_file.h), but without the keys and tables
 // that are equal in the default system.
-std::string ReferenceOf(const System& system);
+std::string ReferenceOf(const SystemSchema& system);
 
 }  // namespace wringer::sim
 

@@ -12,11 +12,11 @@
 #include "engine/settings/parse_toml.h"
 #include "engine/settings/passwords.h"
 #include "engine/settings/renamed_keys.h"
-#include "sim/harness/system/named_nodes.h"
-#include "sim/harness/system/system.h"
 #include "sim/scenario/file/settings.h"
+#include "sim/scenario/named_nodes.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/regions.h"
+#include "sim/scenario/system_schema.h"
 
 namespace wringer::sim {
 namespace {
@@ -71,7 +71,7 @@ void MuteBrokenFaults(const DocValue& document, const DiagnosticLog& log,
 }
 
 // The checks of the system, and then those that all systems need.
-std::vector<CrossCheck> CrossChecks(const System& system) {
+std::vector<CrossCheck> CrossChecks(const SystemSchema& system) {
   std::vector<CrossCheck> all = system.Checks();
   all.insert(all.end(),
              {{CheckZones, {"cluster"}},
@@ -139,8 +139,9 @@ void DropUnusedLimits(ExpectSpec* expect) {
 
 // Reports and removes the keys that only other systems have, such as `guests`
 // in a scenario that omits `system`. `prefix` is the path of `table` and a dot.
-void RemoveKeysOfOtherSystems(const System& system, const std::string& prefix,
-                              DocValue* table, DiagnosticLog* log) {
+void RemoveKeysOfOtherSystems(const SystemSchema& system,
+                              const std::string& prefix, DocValue* table,
+                              DiagnosticLog* log) {
   for (DocEntry& entry : table->entries) {
     const std::string path = prefix + entry.key;
     const auto* const field = settings::FindField(system.table(), path);
@@ -153,7 +154,7 @@ void RemoveKeysOfOtherSystems(const System& system, const std::string& prefix,
     if (system.HasKey(path)) return false;
     std::vector<Slice> others = SystemNames();
     std::erase_if(others,
-                  [&](Slice name) { return !FindSystem(name)->HasKey(path); });
+                  [&](Slice name) { return !FindSchema(name)->HasKey(path); });
     if (others.empty()) return false;
     log->Error(entry.span,
                absl::StrCat("system \"", system.name(), "\" does not support `",
@@ -166,11 +167,12 @@ void RemoveKeysOfOtherSystems(const System& system, const std::string& prefix,
 }
 
 // Null, with an error, if this program lacks the system that is named.
-const System* SystemNamedIn(const DocValue& document, DiagnosticLog* log) {
+const SystemSchema* SystemNamedIn(const DocValue& document,
+                                  DiagnosticLog* log) {
   const DocEntry* const entry = document.Find("system");
-  if (entry == nullptr || !entry->value.is_string()) return &DefaultSystem();
+  if (entry == nullptr || !entry->value.is_string()) return &DefaultSchema();
   const std::string& name = entry->value.text;
-  const System* const system = FindSystem(name);
+  const SystemSchema* const system = FindSchema(name);
   if (system != nullptr) return system;
   log->Error(
       entry->value.span, absl::StrCat("unknown system \"", name, "\""),
@@ -180,7 +182,7 @@ const System* SystemNamedIn(const DocValue& document, DiagnosticLog* log) {
 }
 
 // One table gives the nodes their names, and others use them, in any order.
-void UseNodeNamesIn(const DocValue& document, const System& system) {
+void UseNodeNamesIn(const DocValue& document, const SystemSchema& system) {
   Scenario draft;
   if (dynamic_cast<const NamesNodes*>(&system) != nullptr) {
     DiagnosticLog ignored;
@@ -193,7 +195,7 @@ void CheckAll(const Scenario& scenario, const DocValue& document,
               DiagnosticLog* log) {
   const std::vector<Slice> broken = BrokenTables(document, *log);
   DiagnosticsByPath diagnostics(&document, log);
-  for (const CrossCheck& cross : CrossChecks(SystemOf(scenario))) {
+  for (const CrossCheck& cross : CrossChecks(SchemaOf(scenario))) {
     const bool judgeable = absl::c_none_of(cross.reads, [&broken](Slice table) {
       return absl::c_linear_search(broken, table);
     });
@@ -229,7 +231,7 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
   ParseResult result;
   DiagnosticLog log;
   DocValue document;
-  const System* system = nullptr;
+  const SystemSchema* system = nullptr;
   if (auto error = ParseToml(text, 0, &document)) {
     log.Error(error->span, std::move(error->message), std::move(error->help));
   } else {

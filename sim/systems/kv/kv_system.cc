@@ -107,8 +107,9 @@ class KvSystem final : public System {
 
   const Inspector* inspector() const override { return &inspector_; }
 
-  InputError WhyOneStops(const Scenario& scenario, bool reads) const override {
-    return DesignOf(scenario).WhyOneStops(scenario, reads);
+  InputError SinglePointOfFailure(const Scenario& scenario,
+                                  bool reads) const override {
+    return DesignOf(scenario).SinglePointOfFailure(scenario, reads);
   }
 
   SystemWords WordsFor(const Scenario& scenario) const override {

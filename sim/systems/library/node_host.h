@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "sim/harness/workloads/call_recorder.h"
+#include "sim/scenario/rules/rules.h"
 #include "sim/systems/library/node.h"
-#include "sim/verdict/rules/rules.h"
 
 namespace wringer {
 

@@ -69,13 +69,13 @@ int Serve(const Simulation::Parts& parts, std::vector<std::string> words) {
   const bool with_client = std::erase(words, "--client") > 0;
   const NodeId self = words.empty() ? kNoNode : ParseNodeName(words[0]);
   if (!IsReplica(self) || words.size() < 2 + std::size_t{self.value()}) {
-    return cli::Complain(
+    return cli::PrintError(
         "serve requires a node name, a data directory and the server addresses",
         kServeUsage);
   }
   if (with_client && !parts.client) {
-    return cli::Complain("--client requires a client defined with Clients()",
-                         "omit --client");
+    return cli::PrintError("--client requires a client defined with Clients()",
+                           "omit --client");
   }
   posix::WorldOptions options{.folder = words[1], .network = {.self = self}};
   posix::NetworkOptions& network = options.network;
@@ -86,7 +86,7 @@ int Serve(const Simulation::Parts& parts, std::vector<std::string> words) {
   std::vector<NodeId> servers;
   for (std::uint32_t i = 2; i < words.size(); ++i) {
     if (network.secret.empty() && !absl::StartsWith(words[i], "127.")) {
-      return cli::Complain(
+      return cli::PrintError(
           absl::StrCat(
               "WRINGER_SECRET is required for the non-loopback address ",
               words[i]),
@@ -98,7 +98,8 @@ int Serve(const Simulation::Parts& parts, std::vector<std::string> words) {
   }
   const absl::Status made = sim::MakeFolder(options.folder);
   const auto world = made.ok() ? posix::World::Create(options) : made;
-  if (!world.ok()) return cli::Complain(world.status().message(), kServeUsage);
+  if (!world.ok())
+    return cli::PrintError(world.status().message(), kServeUsage);
   RealHost host(std::move(servers), &(*world)->loop());
   RealNode server(world->get(), self, &host, &parts.server);
   std::optional<RealNode> client;

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "sim/harness/system/named_nodes.h"
 #include "sim/linux/deployment/guest_system.h"
+#include "sim/scenario/named_nodes.h"
 #include "sim/scenario/names.h"
 #include "sim/systems/programs/programs_deployment.h"
 #include "sim/systems/programs/programs_swarm.h"

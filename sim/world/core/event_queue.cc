@@ -85,9 +85,9 @@ void EventQueue::RequeueFirst(EventIndex index, Nanos at) {
 }
 
 // Prefetches the records of a list, a few steps ahead of the iteration.
-class EventQueue::Ahead {
+class EventQueue::WithPrefetch {
  public:
-  Ahead(const EventQueue& queue, EventIndex first)
+  WithPrefetch(const EventQueue& queue, EventIndex first)
       : slab_(queue.slab_), next_(queue.next_), index_(first) {
     for (int i = 0; i < kSteps; ++i) Step();
   }
@@ -104,10 +104,11 @@ class EventQueue::Ahead {
   EventIndex index_;
 };
 
-// Like Ahead, but does not prefetch: for a queue that fits into the CPU cache.
-class EventQueue::AtHand {
+// Like WithPrefetch, but does not prefetch: for a queue that fits into the CPU
+// cache.
+class EventQueue::WithoutPrefetch {
  public:
-  AtHand(const EventQueue&, EventIndex) {}
+  WithoutPrefetch(const EventQueue&, EventIndex) {}
   void Step() {}
 };
 
@@ -140,8 +141,8 @@ inline void EventQueue::Spread(EventIndex first) {
 
 EventIndex EventQueue::SpreadAndPop(unsigned position, Nanos limit) {
   constexpr EventIndex kCached = 8192;  // records
-  return slab_end_ <= kCached ? SpreadAndPopBy<AtHand>(position, limit)
-                              : SpreadAndPopBy<Ahead>(position, limit);
+  return slab_end_ <= kCached ? SpreadAndPopBy<WithoutPrefetch>(position, limit)
+                              : SpreadAndPopBy<WithPrefetch>(position, limit);
 }
 
 // Pops the earliest event of a slot and distributes the others, in order, over

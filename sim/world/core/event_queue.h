@@ -265,8 +265,8 @@ class EventQueue {
     return index;
   }
   EventIndex SpreadAndPop(unsigned position, Nanos limit);
-  class Ahead;
-  class AtHand;
+  class WithPrefetch;
+  class WithoutPrefetch;
   template <typename Fetch>
   EventIndex SpreadAndPopBy(unsigned position, Nanos limit);
   template <typename Fetch>

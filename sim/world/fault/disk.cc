@@ -388,7 +388,7 @@ class DiskInjector : public Injector {
     for (const auto& [node, fault] : hit_) {
       fault->End();
       if (!cluster.Up(node)) {
-        cluster.Disk(node)->TellLosses();
+        cluster.Disk(node)->NotifyDataLoss();
       } else if (fault->needs_restart()) {
         cluster.Kill(node, Death::kProcess, {});
         cluster.Restart(node);

@@ -74,12 +74,13 @@ class NodeDisk {
 
   // Passes the losses since the last call to `on_losses`. Call it when the node
   // is down.
-  void TellLosses() { on_losses(TakeLosses()); }
-  // Like TellLosses, but only for lost or misdirected writes and for damage at
-  // the end of a log. Call it when recovery reads damaged data: the damage may
-  // be from the current boot, and TellLosses has not reported that yet.
+  void NotifyDataLoss() { on_losses(TakeLosses()); }
+  // Like NotifyDataLoss, but only for lost or misdirected writes and for damage
+  // at the end of a log. Call it when recovery reads damaged data: the damage
+  // may be from the current boot, and NotifyDataLoss has not reported that yet.
   void TellSeenLosses();
-  // Whether the disk has lost synced bytes that TellLosses has not reported.
+  // Whether the disk has lost synced bytes that NotifyDataLoss has not
+  // reported.
   bool HidesLosses() const {
     return told_ < disk_->seen_losses().size() || disk_->HidesLosses();
   }

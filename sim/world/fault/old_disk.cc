@@ -78,7 +78,7 @@ class OldDiskInjector : public Injector {
       if (noticed) disk->mark_copy(&restored);
       disk->disk().Restore(restored);
       disk->NoteRolledBack(changed, noticed);
-      disk->TellLosses();
+      disk->NotifyDataLoss();
       cluster.Restart(node);
       nodes.push_back(node);
       if (changed == 0) Mask(node, "'s disk had not changed");
@@ -153,7 +153,7 @@ class ForeignDiskInjector : public Injector {
       const bool up = cluster.Up(node);
       if (up) cluster.Kill(node, Death::kProcess, {});
       cluster.Disk(node)->disk().Restore(own);
-      cluster.Disk(node)->TellLosses();
+      cluster.Disk(node)->NotifyDataLoss();
       if (up) cluster.Restart(node);
     }
   }

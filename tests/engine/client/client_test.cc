@@ -801,7 +801,7 @@ TEST_F(ClientTest, ASessionReadOfManyKeysAsksTheLeaderAfterTwoMoves) {
       {.client = options_,
        .groups = {{GroupId{2}, options_.nodes}, {GroupId{3}, options_.nodes}},
        .directory = options_.nodes,
-       .born = table,
+       .initial_shards = table,
        .next_op = nullptr},
       OpId{1000}, node_.env(), this);
   client.Start();

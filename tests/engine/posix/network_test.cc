@@ -184,7 +184,7 @@ TEST_F(NetworkTest, TheSecretIsReplacedInSteps) {
 }
 
 // Connections that never say who they are.
-TEST_F(NetworkTest, StrangersDoNotKeepOthersOut) {
+TEST_F(NetworkTest, UnauthenticatedConnectionsDoNotBlockPeers) {
   const auto n1 = Make(kN1);
   const auto n2 = Make(kN2);
   class Stranger final : public SocketUser {

@@ -24,7 +24,8 @@ struct Item {
 
 class Group {
  public:
-  explicit Group(const std::vector<KeyRange>& born) : owned(born) {}
+  explicit Group(const std::vector<KeyRange>& initial_shards)
+      : owned(initial_shards) {}
 
   bool Put(const std::string& key, std::string value) {
     if (!owned.Owns(key, ShardEpoch{0})) return false;

@@ -11,7 +11,7 @@ import re
 import sys
 import unittest
 
-import house
+import test_util
 
 PASS, FAIL, REFUSED, UNDECIDED = 0, 1, 2, 4
 FILES = "tests/testdata/histories/"
@@ -73,11 +73,11 @@ def serial(count, lists):
     return txns
 
 
-class Checking(house.InScratch):
+class Checking(test_util.InScratch):
     def check(self, code, history, *flags):
         """`history` is the name of a kept file, or a text. Returns the output in one line."""
         path = self.write("history", history) if "{" in history else f"{FILES}{history}.edn"
-        done = house.wringer("check", path, *flags)
+        done = test_util.wringer("check", path, *flags)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return " ".join((done.stdout + done.stderr).split())
 
@@ -85,7 +85,7 @@ class Checking(house.InScratch):
         return json.loads(self.check(FAIL, history, "--json", *flags))["checks"][0]["findings"]
 
     def page(self, *words):
-        house.wringer(*words, "--html", self.path("page.html"))
+        test_util.wringer(*words, "--html", self.path("page.html"))
         with open(self.path("page.html"), encoding="utf-8") as file:
             return file.read()
 
@@ -166,7 +166,7 @@ class Verdicts(Checking):
         self.assertIn("twice", self.check(REFUSED, edn([(0, [("w", 1, 1)])] * 2)))
 
     def test_the_examples_of_the_guide_do_what_it_says(self):
-        with open(os.path.join(house.SOURCE, "docs/how-to/check-history.md"),
+        with open(os.path.join(test_util.SOURCE, "docs/how-to/check-history.md"),
                   encoding="utf-8") as file:
             guide = file.read()
         history = re.search(r"```edn\n(.*?)```", guide, re.S)[1]
@@ -250,21 +250,21 @@ class Pages(Checking):
         page = self.page(*words)
         self.assertIn(">missed (rw)<", page)
         scenario = base64.b64decode(re.search(r'download="scenario.toml" href="[^,]*,([^"]*)', page)[1])
-        again = house.wringer("run", self.write("scenario.toml", scenario.decode()), "--no-keep", "--json")
+        again = test_util.wringer("run", self.write("scenario.toml", scenario.decode()), "--no-keep", "--json")
         self.assertEqual(json.loads(again.stdout)["digest"],
-                         json.loads(house.wringer(*words, "--json").stdout)["digest"])
+                         json.loads(test_util.wringer(*words, "--json").stdout)["digest"])
 
 
 class OwnRuns(Checking):
     def test_two_writes_that_replaced_one_version_are_a_lost_update(self):
         path = self.path("run.jsonl")
-        done = house.wringer("run", FILES + "lock-lost-in-a-failover.toml", "--no-keep",
+        done = test_util.wringer("run", FILES + "lock-lost-in-a-failover.toml", "--no-keep",
                              "--history", path)
         self.assertIn("safety/lost-update", done.stdout)
         self.assertNotIn("G0", done.stdout)
         with open(path, encoding="utf-8") as file:
             txns = {line["txn"]: line for line in map(json.loads, file) if "txn" in line}
-        checks = json.loads(house.wringer("check", path, "--json", "--isolation",
+        checks = json.loads(test_util.wringer("check", path, "--json", "--isolation",
                                           "read-committed").stdout)["checks"]
         said = next(c for c in checks if c["name"] == "transactions")["findings"][0]["explanation"]
         first, second = (txns[int(re.search(r"write \S+ = v(\d+)", row)[1])] for row in said[:2])
@@ -277,19 +277,19 @@ class OwnRuns(Checking):
 
     def test_an_export_for_elle_has_the_same_verdict(self):
         for path in self.path("run.elle.edn"), self.path("run.jsonl"):
-            house.wringer("run", "scenarios/gallery/write-skew.toml", "--no-keep", "--set",
+            test_util.wringer("run", "scenarios/gallery/write-skew.toml", "--no-keep", "--set",
                           "run.length=1s", "--history", path)
             for code, level in ((FAIL, "serializable"), (PASS, "snapshot-isolation"), (PASS, "causal")):
-                done = house.wringer("check", path, "--isolation", level)
+                done = test_util.wringer("check", path, "--isolation", level)
                 self.assertEqual(done.returncode, code, done.stdout + done.stderr)
 
     def test_read_atomic_forbids_the_read_skew_of_a_run(self):
         path = self.path("run.jsonl")
-        house.wringer("run", "scenarios/gallery/read-skew.toml", "--no-keep", "--history", path)
-        done = house.wringer("check", path, "--isolation", "read-atomic")
+        test_util.wringer("run", "scenarios/gallery/read-skew.toml", "--no-keep", "--history", path)
+        done = test_util.wringer("check", path, "--isolation", "read-atomic")
         self.assertIn("fractured-read", done.stdout)
         self.assertEqual(done.returncode, FAIL)
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -10,8 +10,8 @@ import re
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 
 def remarks(text, word):
@@ -20,7 +20,7 @@ def remarks(text, word):
 
 class Cases(unittest.TestCase):
     def test_every_case_gets_the_right_answer(self):
-        folder = os.path.join(house.SOURCE, "tests/testdata/cases")
+        folder = os.path.join(test_util.SOURCE, "tests/testdata/cases")
         paths = sorted(glob.glob(os.path.join(folder, "*.toml")))
         self.assertGreater(len(paths), 10)
         for path in paths:
@@ -60,7 +60,7 @@ timeline = [{{ id = "p", at = "500ms", do = "power-loss", node = "n1", for = "10
 """
 
 
-class Sweeps(house.InScratch):
+class Sweeps(test_util.InScratch):
     def test_a_kind_is_new_in_a_scenario_that_did_not_show_it(self):
         a = self.write("a.toml", FAILS.format(name="a", sync="none"))
         b = self.write("b.toml", FAILS.format(name="b", sync="every"))
@@ -81,7 +81,7 @@ class Sweeps(house.InScratch):
 
     def test_a_known_failure_hides_no_further_violation(self):
         a = self.write("a.toml", FAILS.format(name="a", sync="every"))
-        words = [a, "--seeds", "1..2", *house.MUTANT, "--set", "disk.device=hdd-7200"]
+        words = [a, "--seeds", "1..2", *test_util.MUTANT, "--set", "disk.device=hdd-7200"]
         self.assertEqual(self.sweep(*words).returncode, 1)
         with open(self.latest("findings.json"), encoding="utf-8") as file:
             known = file.read()
@@ -115,12 +115,12 @@ class Sweeps(house.InScratch):
         self.assertEqual(done.returncode, 2, done.stdout)
 
     def test_a_named_file_runs_with_all_seeds_also_after_its_folder(self):
-        self.write("tiny.toml", "seed = 1\n" + house.TINY)
+        self.write("tiny.toml", "seed = 1\n" + test_util.TINY)
         _, summary = self.sweep_json(self.folder, self.tiny, "--seeds", "1..3")
         self.assertEqual(summary["runs"], 3)
 
     def test_a_fault_that_never_fires_makes_the_sweep_inconclusive(self):
-        path = self.write("waits.toml", house.TINY + """[faults]
+        path = self.write("waits.toml", test_util.TINY + """[faults]
 timeline = [
   { id = "late", when = { event = "write-acked", count = 1000000 }, do = "crash", node = "n1", for = "1s" },
   { id = "soon", at = "50ms", do = "crash", node = "n2", for = "50ms" },
@@ -143,7 +143,7 @@ timeline = [
             self.assertFalse(os.path.exists(self.results), option)
 
 
-class Capsules(house.InScratch):
+class Capsules(test_util.InScratch):
     def test_a_capsule_knows_whether_it_is_whole(self):
         failing = self.write("a.toml", FAILS.format(name="a", sync="none"))
         done = wringer("run", failing, "--out", self.results)
@@ -162,7 +162,7 @@ class Capsules(house.InScratch):
         self.assertIn("it had 1 faults, and the file has 0", done.stderr)
 
 
-class LongFiles(house.InScratch):
+class LongFiles(test_util.InScratch):
     """Very large or deeply nested files are refused quickly."""
 
     def check(self, text):
@@ -190,4 +190,4 @@ class LongFiles(house.InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -11,7 +11,7 @@ import shlex
 import sys
 import unittest
 
-import house
+import test_util
 from page_test import data_of, page_of
 
 CASES = "tests/testdata/cases/"
@@ -40,7 +40,7 @@ faults.timeline = [
 
 
 def explain(*words):
-    return json.loads(house.wringer("explain", *words, "--json").stdout)
+    return json.loads(test_util.wringer("explain", *words, "--json").stdout)
 
 
 def faults(told, need):
@@ -48,17 +48,17 @@ def faults(told, need):
 
 
 def violations(*words):
-    done = house.wringer("run", *words, "--no-keep", "--json")
+    done = test_util.wringer("run", *words, "--no-keep", "--json")
     return [one["id"] for one in json.loads(done.stdout)["verdict"]["violations"]]
 
 
-class Causes(house.InScratch):
+class Causes(test_util.InScratch):
     def setUp(self):
         super().setUp()
         self.unsynced = self.write("unsynced.toml", UNSYNCED)
 
     def with_only(self, path, ids):
-        with open(os.path.join(house.SOURCE, path), encoding="utf-8") as file:
+        with open(os.path.join(test_util.SOURCE, path), encoding="utf-8") as file:
             return self.write("fewer.toml", "".join(
                 line for line in file
                 if not (row := re.match(r'\s*\{ id = "([^"]+)"', line)) or row[1] in ids))
@@ -100,7 +100,7 @@ class Causes(house.InScratch):
         self.assertLessEqual({"slow", "die"}, set(faults(told, "needed")))
 
     def test_a_bug_that_needs_no_fault_blames_none(self):
-        page = page_of(self.unsynced, "--set", "wal.sync=group", *house.MUTANT)[1]
+        page = page_of(self.unsynced, "--set", "wal.sync=group", *test_util.MUTANT)[1]
         self.assertIn("No fault is needed.", page)
         self.assertIn("The run passes without its planted bug.", page)
 
@@ -133,7 +133,7 @@ class Causes(house.InScratch):
         self.assertRegex("\n".join(request["lines"]), r"(?s)n1 leader, n2 down.*messages? to n1.*result: ")
 
     def test_a_kept_finding_has_its_causes_and_answers_to_all_its_names(self):
-        done = house.wringer("run", self.unsynced, "--out", self.results)
+        done = test_util.wringer("run", self.unsynced, "--out", self.results)
         self.assertIn("Needed fault: n1 loses power", done.stdout)
         folder, = glob.glob(self.latest("findings/*"))
         with open(folder + "/README.txt", encoding="utf-8") as file:
@@ -141,13 +141,13 @@ class Causes(house.InScratch):
         name = os.path.basename(folder)
         for given in self.latest(), folder, name, name[-6:]:
             for command, code in ("replay", 1), ("verify", 0), ("explain", 0):
-                done = house.wringer(command, given, "--out", self.results)
+                done = test_util.wringer(command, given, "--out", self.results)
                 self.assertEqual((done.returncode, done.stderr), (code, ""), given)
         os.symlink(folder, self.latest("findings/another"))
-        done = house.wringer("explain", self.latest())
+        done = test_util.wringer("explain", self.latest())
         self.assertEqual(done.returncode, 2)
         self.assertIn(f"another, {name}", done.stderr)
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -5,7 +5,7 @@
 import sys
 import unittest
 
-import house
+import test_util
 
 REDIS = "scenarios/programs/gallery/redis-power-loss.toml"
 VIOLATIONS = {"set": "safety/lost-ack", "counter": "safety/wrong-sum", "log": "safety/", "queue": "safety/",
@@ -97,9 +97,9 @@ run = "exec python3 -S {folder}/client.py {{variant}}"
 """
 
 
-class Collections(house.InScratch):
+class Collections(test_util.InScratch):
     def call(self, code, *words):
-        done = house.wringer(*words, "--out", self.results)
+        done = test_util.wringer(*words, "--out", self.results)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return " ".join((done.stdout + done.stderr).split())
 
@@ -164,4 +164,4 @@ class Collections(house.InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

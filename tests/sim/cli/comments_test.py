@@ -15,8 +15,8 @@ import shlex
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 
 def commands(path):
@@ -33,8 +33,8 @@ class Comments(unittest.TestCase):
     def test_every_command_of_the_gallery(self):
         ran = 0
         for path in sorted(glob.glob("scenarios/gallery/*.toml",
-                                     root_dir=house.SOURCE)):
-            for _, *words in commands(os.path.join(house.SOURCE, path)):
+                                     root_dir=test_util.SOURCE)):
+            for _, *words in commands(os.path.join(test_util.SOURCE, path)):
                 with self.subTest(command=" ".join(words)):
                     self.assertEqual(words[:2], ["run", path])
                     if "--no-expect" in words:
@@ -54,4 +54,4 @@ class Comments(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -10,11 +10,11 @@ import shlex
 import sys
 import unittest
 
-import house
+import test_util
 
 
 def compare(*args):
-    done = house.wringer("compare", *args, "--json")
+    done = test_util.wringer("compare", *args, "--json")
     return done, json.loads(done.stdout) if done.stdout else None
 
 
@@ -30,7 +30,7 @@ def median(cell, measure):
     return values[(len(values) - 1) // 2]
 
 
-class FormerMistakes(house.InScratch):
+class FormerMistakes(test_util.InScratch):
     """Comparisons that once gave a wrong or incomplete answer."""
 
     ACK = ["--axis", "replication.primary_backup.ack=async,semi-sync"]
@@ -43,7 +43,7 @@ run.length = "{seconds}s"
 workload.clients = 3
 workload.pace = "closed 20ms"
 ''' + "\n".join(lines))
-        done = house.wringer("compare", path, "--seeds", "6", *args)
+        done = test_util.wringer("compare", path, "--seeds", "6", *args)
         return " ".join((done.stdout + done.stderr).split())
 
     @staticmethod
@@ -97,11 +97,11 @@ workload.pace = "closed 20ms"
         self.assertNotIn(" falls ", text)
 
 
-class Command(house.InScratch):
+class Command(test_util.InScratch):
     AXIS = ["--axis", "replication.model=raft,primary_backup", "--seeds", "3"]
 
     def test_same_command_same_bytes_with_any_number_of_workers(self):
-        runs = [house.wringer("compare", self.tiny, *self.AXIS, "-j", n).stdout
+        runs = [test_util.wringer("compare", self.tiny, *self.AXIS, "-j", n).stdout
                 for n in ("1", "3")]
         self.assertIn("raft", runs[0])
         self.assertEqual(runs[0], runs[1])
@@ -145,7 +145,7 @@ class Command(house.InScratch):
         _, data = compare(self.tiny, *self.AXIS)
         cell = data["cells"][1]
         words = cell["command"].split()[2:]
-        done = house.wringer("run", *words, "--seed", "2", "--json", "--no-keep")
+        done = test_util.wringer("run", *words, "--seed", "2", "--json", "--no-keep")
         self.assertEqual(json.loads(done.stdout)["digest"], cell["digests"][1])
 
     def test_mistakes_are_told_before_anything_runs(self):
@@ -155,7 +155,7 @@ class Command(house.InScratch):
                             ([*self.AXIS, "--set", "deployment.password=p"], "no effect"),
                             ([*self.AXIS, "--best", "speed"], "write_p99"),
                             ([*self.AXIS, "--where", "speed<1"], "write_p99")]:
-            done = house.wringer("compare", self.tiny, *args)
+            done = test_util.wringer("compare", self.tiny, *args)
             self.assertEqual((done.returncode, done.stdout), (2, ""), args)
             self.assertIn(words, done.stderr)
 
@@ -169,14 +169,14 @@ class Command(house.InScratch):
         self.assertEqual(data["needs"], ["lost_acks==0"])
 
     def test_a_guarantee_that_no_run_tested_is_not_said_to_hold(self):
-        words = ["compare", self.write("reads.toml", house.READ_ONLY),
+        words = ["compare", self.write("reads.toml", test_util.READ_ONLY),
                  "--axis", "storage.engine=lsm,btree", "--seeds", "2"]
-        done = house.wringer(*words)
+        done = test_util.wringer(*words)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertNotIn("Held in", done.stdout)
         self.assertNotIn("acknowledged writes lost", done.stdout)
         self.assertRegex(done.stdout, r"Not checked in any run:\s+durability")
-        data = json.loads(house.wringer(*words, "--json").stdout)
+        data = json.loads(test_util.wringer(*words, "--json").stdout)
         self.assertEqual(set(data["cells"][0]["guarantees"].values()), {".."})
 
     def test_an_axis_without_effect_is_named(self):
@@ -229,7 +229,7 @@ class Advice(unittest.TestCase):
         self.assertRegex(data["head"], "^This compares loads, not designs.")
 
     def test_shipped_questions_have_enough_seeds(self):
-        for path in sorted(pathlib.Path(house.SOURCE).glob("scenarios/questions/*.toml")):
+        for path in sorted(pathlib.Path(test_util.SOURCE).glob("scenarios/questions/*.toml")):
             seeds = re.search(r"^seeds += (\d+)", path.read_text(), re.M)
             self.assertGreaterEqual(int(seeds[1]), 6, path.name)
 
@@ -253,7 +253,7 @@ best = ["write_outage"]
 """
 
 
-class Cases(house.InScratch):
+class Cases(test_util.InScratch):
     """Inputs on which the advice was once wrong."""
 
     def test_a_design_that_lost_writes_is_out_although_another_need_is_given(self):
@@ -264,7 +264,7 @@ class Cases(house.InScratch):
         self.assertNotIn("async", data["head"].split(".")[0].replace("semi-sync", ""))
 
     def test_a_quorum_without_anti_entropy_is_not_dead(self):
-        done = house.wringer(
+        done = test_util.wringer(
             "compare", self.tiny, "--seeds", "2",
             "--set", "replication.model=quorum",
             "--set", "workload.keys.count=2000",
@@ -368,8 +368,8 @@ class Cases(house.InScratch):
         _, data = compare(*args)
         self.assertEqual([max(cell["values"]["lost_acks"]) > 0 for cell in data["cells"]], [True, False])
         # The printed command shows these losses.
-        command = re.search(r" (run .* --seed 1)\n", house.wringer("compare", *args).stdout)
-        shown = house.wringer(*shlex.split(command[1]), "--no-keep").stdout
+        command = re.search(r" (run .* --seed 1)\n", test_util.wringer("compare", *args).stdout)
+        shown = test_util.wringer(*shlex.split(command[1]), "--no-keep").stdout
         self.assertRegex(shown, rf"writes lost +{data['cells'][0]['values']['lost_acks'][0]} of ")
         # So does a guarantee of [expect] that is broken only after the load.
         _, data = compare(*args, "--set", "expect.consistency=linearizable", "--where", "write_availability>0")
@@ -465,7 +465,7 @@ class Cases(house.InScratch):
         self.assertIn("did not recover", " ".join(data["refused"]))
 
     def test_a_power_loss_shows_what_the_design_already_said(self):
-        text = pathlib.Path(house.SOURCE, "scenarios/questions/group-commit.toml").read_text()
+        text = pathlib.Path(test_util.SOURCE, "scenarios/questions/group-commit.toml").read_text()
         power = """[faults]
 timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = "100ms" } ]
 
@@ -553,7 +553,7 @@ workload = { clients = 3, pace = "closed 1ms" }
         _, data = compare(self.tiny, "--axis", "cluster.nodes=3,5", "--seeds", "1",
                           "--set", "faults.timeline=[]", "--a-year", RATES)
         self.assertIn("no estimate: each run must have exactly one fault", data["years"][0])
-        done = house.wringer("compare", path, "--a-year", "failures=4")
+        done = test_util.wringer("compare", path, "--a-year", "failures=4")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("\"repair\" is missing", done.stderr)
 
@@ -679,4 +679,4 @@ class Questions(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

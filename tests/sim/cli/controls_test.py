@@ -9,8 +9,8 @@ import re
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 CLASSES = ["no fault", "crash", "power loss", "partition", "pause, clocks",
            "disk damage", "reconfiguration"]
@@ -43,7 +43,7 @@ RARE = {("raft, unsynced WAL", "power loss"): {CONV}}
 
 
 def read(*path):
-    with open(os.path.join(house.SOURCE, *path), encoding="utf-8") as file:
+    with open(os.path.join(test_util.SOURCE, *path), encoding="utf-8") as file:
         return file.read()
 
 
@@ -94,7 +94,7 @@ class Controls(unittest.TestCase):
 
     def test_no_control_is_without_a_row(self):
         used = {os.path.basename(row[3]) for row in controls()}
-        stored = os.listdir(os.path.join(house.SOURCE, "scenarios", "controls"))
+        stored = os.listdir(os.path.join(test_util.SOURCE, "scenarios", "controls"))
         self.assertEqual(set(stored) - used - {"README.md"}, set())
 
     def test_every_scenario_shows_what_its_rows_say(self):
@@ -122,4 +122,4 @@ class Controls(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=2)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=2)

@@ -10,7 +10,7 @@ import subprocess
 import sys
 import unittest
 
-import house
+import test_util
 from course_mistakes import COURSE, MISTAKES, PROGRAMS, edited, grade, planted, trial_of
 
 PAGES = COURSE.parents[1] / "docs/learn/course"
@@ -51,11 +51,11 @@ document.title = 'rows ' + counts.join(' ');
 </script></body>"""
 
 
-class Course(house.InScratch):
+class Course(test_util.InScratch):
     def grade(self, step, program):
         return subprocess.run(
             [sys.executable, COURSE / "grade.py", str(step), program, "--seeds", "1", "-j", "1", "--out", self.results],
-            env=house.environment({"WRINGER": house.WRINGER}), capture_output=True, text=True, check=False)
+            env=test_util.environment({"WRINGER": test_util.WRINGER}), capture_output=True, text=True, check=False)
 
     def test_our_solutions_pass(self):
         for step, program in PROGRAMS.items():
@@ -88,7 +88,7 @@ class Course(house.InScratch):
     def html_of(self, program):
         """The HTML report of a run with late messages, which must pass."""
         _, options = trial_of(6, 5)
-        done = house.wringer("maelstrom", "--bin", program, *options(1), "--seed", "1",
+        done = test_util.wringer("maelstrom", "--bin", program, *options(1), "--seed", "1",
                              "--html", self.path("raft.html"), "--out", self.results)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         with open(self.path("raft.html"), encoding="utf-8") as file:
@@ -131,7 +131,7 @@ class Course(house.InScratch):
         """The failures of the grader's seeds. Which seeds fail depends on the version of Python."""
         seeds, options = trial_of(mistake.step, mistake.trial)
         for seed in range(1, seeds + 1):
-            done = house.wringer("maelstrom", "--bin", program, *options(seed), "--seed", str(seed), "--no-keep",
+            done = test_util.wringer("maelstrom", "--bin", program, *options(seed), "--seed", str(seed), "--no-keep",
                                  "--out", self.results)
             self.assertIn(done.returncode, (0, 1), done.stdout + done.stderr)
             if done.returncode == 1:
@@ -150,4 +150,4 @@ class Course(house.InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

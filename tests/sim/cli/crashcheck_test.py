@@ -7,8 +7,8 @@ import shlex
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 SMALL = ("--ops", "6", "--states", "8", "--depth", "0")
 BROKEN = (*SMALL, "--mutant", "wal_ack_before_sync")
@@ -95,7 +95,7 @@ class Crashcheck(unittest.TestCase):
                 self.assertIn("error: ", done.stderr)
 
 
-class CrashcheckOfAScenario(house.InScratch):
+class CrashcheckOfAScenario(test_util.InScratch):
     def check(self, *words):
         done = wringer("crashcheck", self.write("cluster.toml", CLUSTER),
                        "--out", self.results, *words)
@@ -121,7 +121,7 @@ class CrashcheckOfAScenario(house.InScratch):
         self.assertIn("never executed: btree_head_before_pages", done.stdout)
 
     def test_runs_that_tested_nothing_are_no_pass(self):
-        path = self.write("reads.toml", house.READ_ONLY)
+        path = self.write("reads.toml", test_util.READ_ONLY)
         done = wringer("crashcheck", path, "--runs", "5", "--out", self.results)
         self.assertEqual(done.returncode, 4, done.stdout)
         self.assertIn("inconclusive: 5 of 5 runs; checks: no check had "
@@ -162,4 +162,4 @@ class CrashcheckOfAScenario(house.InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -17,8 +17,8 @@ import re
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 # Published bug, mutant, and the number of runs within which it must be found.
 FOUND = (
@@ -96,7 +96,7 @@ class EasyRows(unittest.TestCase):
                   f"{score_of['infected']} infected")
 
     def test_every_planted_bug_of_an_easy_row_is_listed(self):
-        path = os.path.join(house.SOURCE, "engine", "base", "mutants.def")
+        path = os.path.join(test_util.SOURCE, "engine", "base", "mutants.def")
         with open(path, encoding="utf-8") as file:
             planted = re.findall(r'WR_MUTANT_DEF\(\w+, "(\w+)", "([^"]+)"',
                                  file.read())
@@ -106,4 +106,4 @@ class EasyRows(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -10,8 +10,8 @@ import json
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 # Feature, and the planted bugs that it must expose within RUNS runs. A feature
 # gets at least 40 of 2,000 runs of the whole swarm.
@@ -55,4 +55,4 @@ class Features(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

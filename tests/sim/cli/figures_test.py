@@ -14,17 +14,17 @@ import shlex
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 BLOCK = re.compile(r"<!-- prints: wringer ([^\n]*) -->\n+```\n(.*?)```", re.DOTALL)
 
 
 def documents():
-    pattern = os.path.join(house.SOURCE, "**", "*.md")
+    pattern = os.path.join(test_util.SOURCE, "**", "*.md")
     return sorted(path for path in glob.glob(pattern, recursive=True)
                   if "node_modules" not in path and
-                  not os.path.relpath(path, house.SOURCE).startswith("build"))
+                  not os.path.relpath(path, test_util.SOURCE).startswith("build"))
 
 
 def words(line):
@@ -71,4 +71,4 @@ class Figures(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -7,8 +7,8 @@ import re
 import sys
 import unittest
 
-import house
-from house import InScratch, wringer
+import test_util
+from test_util import InScratch, wringer
 
 CRASHES = """name = "no ids, no format"
 [run]
@@ -50,7 +50,7 @@ class FirstSteps(InScratch):
         path = "scenarios/gallery/async-failover.toml"
         self.assertIn("init gallery", self.call(2, path))
         self.call(0, "init", "gallery")
-        with open(f"{house.SOURCE}/{path}", encoding="utf-8") as original, \
+        with open(f"{test_util.SOURCE}/{path}", encoding="utf-8") as original, \
                 open(self.path(path), encoding="utf-8") as copy:
             self.assertEqual(copy.read(), original.read())
         self.assertIn("Wrote 0 files", self.call(0, "init", "gallery"))
@@ -97,4 +97,4 @@ class FirstSteps(InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

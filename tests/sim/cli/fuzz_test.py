@@ -10,14 +10,14 @@ import subprocess
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 LOAD = 'name = "x"\nrun.length = "2s"\nworkload = { clients = 2, pace = "closed 20ms" }\n'
 RAFT = LOAD + 'replication.model = "raft"\n'
 
 
-class Fuzz(house.InScratch):
+class Fuzz(test_util.InScratch):
     def call(self, code, command, text, *flags):
         done = wringer(command, self.write("s.toml", text), *flags, "--out", self.results)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
@@ -42,7 +42,7 @@ class Fuzz(house.InScratch):
         self.assertIn("1 run in", self.call(0, "fuzz", RAFT, "--for", "1ns", "-j", "1"))
 
     def test_the_default_budget_is_a_minute(self):
-        command = [house.WRINGER, "fuzz", self.write("s.toml", RAFT), "--jsonl", "-j", "1", "--out", self.results]
+        command = [test_util.WRINGER, "fuzz", self.write("s.toml", RAFT), "--jsonl", "-j", "1", "--out", self.results]
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
             process.stdout.readline()
             process.send_signal(signal.SIGINT)
@@ -94,4 +94,4 @@ expect.write_outage = "100ms"
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -12,7 +12,7 @@ import sys
 import tempfile
 import unittest
 
-import house
+import test_util
 
 SCENARIO = """format = 1
 system = "programs"
@@ -62,15 +62,15 @@ func main() {
 """
 
 
-class Programs(house.InScratch):
+class Programs(test_util.InScratch):
     def scenario(self, run, faults="", more="", program=None):
-        program = program or os.path.normpath(os.path.join(house.WRINGER, "../../../tests/sim/linux/guest_debuggee"))
+        program = program or os.path.normpath(os.path.join(test_util.WRINGER, "../../../tests/sim/linux/guest_debuggee"))
         timeline = f"faults.timeline = [{faults}]" if faults else ""
         return self.write("s.toml", SCENARIO % (timeline, os.path.dirname(program), run.replace("DEBUGGEE", program), more))
 
     def call(self, code, *words, typed=""):
-        done = subprocess.run([house.WRINGER, *words, "--out", self.results], input=typed, text=True, timeout=600,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=house.environment(), check=False)
+        done = subprocess.run([test_util.WRINGER, *words, "--out", self.results], input=typed, text=True, timeout=600,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=test_util.environment(), check=False)
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 
@@ -245,7 +245,7 @@ class Functions(Programs):
         output = self.call(0, "sweep", scenario, "--seeds", "1..3", "-j", "1", "-v")
         self.assertRegex(output, r" code     guest_debuggee: \d+ of \d+ functions reached; nothing new after seed 0x1\n")
         self.assertRegex(output, r" 0 of \d+ +crash\n")
-        digests, _ = house.records(self.latest())
+        digests, _ = test_util.records(self.latest())
         self.assertEqual(digests[scenario, "0x1"], self.digest(self.run_once(0, scenario)).replace(" ", ""))
         reports = [self.sweep_json(scenario, "--seeds", "1..3", "-j", jobs)[1]["programs"] for jobs in "12"]
         self.assertEqual(reports[0], reports[1])
@@ -294,7 +294,7 @@ class StrippedGo(Programs):
         scenario = self.scenario("exec DEBUGGEE", program=self.program)
         _, report = self.sweep_json(scenario, "--seeds", "1..1")
         self.assertEqual(report["programs"][self.program]["packages"]["main"], {"functions": 3, "reached": 2})
-        digests, _ = house.records(self.latest())
+        digests, _ = test_util.records(self.latest())
         self.assertEqual(digests[scenario, "0x1"], self.digest(self.run_once(0, scenario)).replace(" ", ""))
 
     def test_a_held_goroutine_is_in_the_dump(self):
@@ -306,4 +306,4 @@ class StrippedGo(Programs):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -11,7 +11,7 @@ import re
 import sys
 import unittest
 
-import house
+import test_util
 import samples
 import workflow_file
 
@@ -102,18 +102,18 @@ class OtherRepositories(WithArchive):
         self.sh("git add scenarios; git -c user.name=a -c user.email=a@b commit -q --allow-empty -m a")
 
     def github(self, branch):
-        action = workflow_file.parse(pathlib.Path(house.SOURCE, ACTION).read_text(encoding="utf-8"))
+        action = workflow_file.parse(pathlib.Path(test_util.SOURCE, ACTION).read_text(encoding="utf-8"))
         [step] = [one for one in action["runs"]["steps"] if one["name"] == "Sweep"]
         given = {"PROGRAM": "wringer", "COMMAND": "sweep", "SCENARIOS": "scenarios/", "DURATION": "1h",
                  "ARGUMENTS": "--runs 2", "WRINGER_BRANCH": branch, "WRINGER_MAIN_BRANCH": "main"}
         self.assertEqual(set(given), set(step["env"]))
-        return self.sh(step["run"], GITHUB_ACTION_PATH=os.path.dirname(f"{house.SOURCE}/{ACTION}"),
+        return self.sh(step["run"], GITHUB_ACTION_PATH=os.path.dirname(f"{test_util.SOURCE}/{ACTION}"),
                        **given).returncode
 
     def test_only_what_the_main_branch_did_not_show_fails(self):
-        self.commit(house.TINY)
+        self.commit(test_util.TINY)
         self.assertEqual(self.github("main"), 0)
-        broken = 'seed = 7\nmutants = ["wal_ack_before_sync"]\n' + house.TINY
+        broken = 'seed = 7\nmutants = ["wal_ack_before_sync"]\n' + test_util.TINY
         self.commit(broken)
         for branch in "topic", "topic", "main", "main", "main":  # later attempts fail, too
             self.assertEqual(self.github(branch), 1)
@@ -124,7 +124,7 @@ class OtherRepositories(WithArchive):
         self.assertEqual(self.github("topic"), 0)
 
     def test_the_action_enables_namespaces_only_on_hosted_runners(self):
-        action = workflow_file.parse(pathlib.Path(house.SOURCE, ACTION).read_text(encoding="utf-8"))
+        action = workflow_file.parse(pathlib.Path(test_util.SOURCE, ACTION).read_text(encoding="utf-8"))
         [step] = [one for one in action["runs"]["steps"] if one["name"] == "Enable user namespaces"]
         script = "unshare() { test -e enabled; }; sudo() { touch enabled; }\n" + step["run"]
         for runner, enabled in ("self-hosted", False), ("github-hosted", True):
@@ -134,7 +134,7 @@ class OtherRepositories(WithArchive):
 
     def test_the_job_for_gitlab_leaves_what_it_keeps(self):
         job = pathlib.Path(top, "scripts/ci/gitlab.yml").read_text(encoding="utf-8")
-        self.commit(house.TINY)
+        self.commit(test_util.TINY)
         done = self.sh(re.search(r"script: (.*)", job)[1] + " --runs 2",
                        WRINGER_BRANCH="main", WRINGER_MAIN_BRANCH="main")
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -143,4 +143,4 @@ class OtherRepositories(WithArchive):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -6,7 +6,7 @@ import json
 import sys
 import unittest
 
-import house
+import test_util
 
 PASS, FAIL, REFUSED, INCONCLUSIVE = 0, 1, 2, 4
 REGISTER = ("--model", "cas-register")
@@ -37,9 +37,9 @@ def own(*records):
     return "".join(json.dumps(line, separators=(",", ":")) + "\n" for line in lines)
 
 
-class Histories(house.InScratch):
+class Histories(test_util.InScratch):
     def expect(self, code, text, *flags, says=""):
-        done = house.wringer("check", self.write("history", text), *flags)
+        done = test_util.wringer("check", self.write("history", text), *flags)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         self.assertIn(says, " ".join((done.stdout + done.stderr).split()))
 
@@ -157,4 +157,4 @@ class Histories(house.InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -15,7 +15,7 @@ import sys
 import tarfile
 import unittest
 
-import house
+import test_util
 from services_test import HEAD, IDLE, WithScenarios, command, faults, guests
 
 TOOLS = "sh cat chown id ls mv rm setpriv sleep stat sync test touch".split()
@@ -184,7 +184,7 @@ echo "<$(id -un) $(stat -c %U /data)>"; setpriv --reuid=0 id || echo "<stays app
         scenario = self.write("s.toml", HEAD + guests("db", image=self.image(), run=look) + command("sleep 0", node="db"))
         traces = []
         for cache in "first", "second/cache":
-            done = house.wringer("run", scenario, "--syscalls", self.path("trace"), cwd=self.folder, env={"WRINGER_CACHE": self.path(cache)})
+            done = test_util.wringer("run", scenario, "--syscalls", self.path("trace"), cwd=self.folder, env={"WRINGER_CACHE": self.path(cache)})
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             traces.append(pathlib.Path(self.path("trace")).read_text())
         self.assertEqual(*traces)
@@ -259,7 +259,7 @@ class Elsewhere(WithImages):
 
     def test_only_findings_of_programs_are_bundled(self):
         self.assertIn("is not a capsule", self.call(2, "bundle", self.tiny))
-        self.call(1, "run", os.path.join(house.SOURCE, "scenarios/first.toml"), "--seed", "1", *house.MUTANT, "--cause-runs", "0", "--out", self.results)
+        self.call(1, "run", os.path.join(test_util.SOURCE, "scenarios/first.toml"), "--seed", "1", *test_util.MUTANT, "--cause-runs", "0", "--out", self.results)
         self.assertIn("itself", self.call(2, "bundle", self.latest()))
 
 
@@ -299,7 +299,7 @@ class FromCompose(WithImages):
                 self.assertFalse(os.path.exists(self.path("first.toml")))
 
     def test_the_example_of_the_guide_is_valid(self):
-        scenario = os.path.join(house.SOURCE, "scenarios/programs/shop/shop.toml")
+        scenario = os.path.join(test_util.SOURCE, "scenarios/programs/shop/shop.toml")
         self.assertNotIn("warning", self.call(0, "scenario", "check", scenario))
 
     def test_compose_resolves_a_yaml_file(self):
@@ -308,7 +308,7 @@ class FromCompose(WithImages):
         os.symlink(shutil.which("sh"), self.path("bin/sh"))
 
         def init():
-            return house.wringer("init", "--from", "my compose.yaml", cwd=self.folder, env={"PATH": self.path("bin")})
+            return test_util.wringer("init", "--from", "my compose.yaml", cwd=self.folder, env={"PATH": self.path("bin")})
         self.assertIn("nor `docker-compose` is installed", init().stderr)
         os.chmod(self.write("bin/docker-compose", f"""#!/bin/sh
 test "$1" = version || test "$*" = "-f my compose.yaml config --format json" && echo '{json.dumps(self.CONFIG)}'"""), 0o755)
@@ -326,9 +326,9 @@ case "$*" in
   *--services) echo db; echo tests ;;
   *) exit 1 ;;
 esac"""), 0o755)
-        done = house.wringer("init", "--from", "compose.yaml", cwd=self.folder, env={"PATH": self.path("bin")})
+        done = test_util.wringer("init", "--from", "compose.yaml", cwd=self.folder, env={"PATH": self.path("bin")})
         self.assertIn("tests: skipped, because its profile", done.stdout, done.stderr)
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

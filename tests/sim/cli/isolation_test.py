@@ -11,7 +11,7 @@ import subprocess
 import sys
 import unittest
 
-import house
+import test_util
 import images_test
 from services_test import CHECK, HEAD, IDLE, command, file, guests
 
@@ -42,7 +42,7 @@ class WithCanary(images_test.WithImages):
 
     def attempt(self, text, *more):
         """The verdict does not matter, because a guest may break its own node."""
-        done = house.wringer("run", self.write("s.toml", HEAD + text), "--log", "node", "--cause-runs", "0", "--no-keep", *more,
+        done = test_util.wringer("run", self.write("s.toml", HEAD + text), "--log", "node", "--cause-runs", "0", "--no-keep", *more,
                              cwd=self.folder, env={"WRINGER_CACHE": self.path("cache")})
         self.assertIn(done.returncode, range(3), done.stderr)
         self.assertNotIn(SECRET, done.stdout + done.stderr)
@@ -93,8 +93,8 @@ class Privileges(WithCanary):
         said = self.attempt(text)
         self.assertIn("dac_override", said)
         self.assertNotIn("sys_admin", said)
-        shell = subprocess.run([house.WRINGER, "replay", "s.toml", "--seed", "1", "--shell", "--out", self.results], cwd=self.folder,
-                               env=house.environment({"WRINGER_CACHE": self.path("cache")}), input="setpriv --dump\n",
+        shell = subprocess.run([test_util.WRINGER, "replay", "s.toml", "--seed", "1", "--shell", "--out", self.results], cwd=self.folder,
+                               env=test_util.environment({"WRINGER_CACHE": self.path("cache")}), input="setpriv --dump\n",
                                capture_output=True, text=True, check=False)
         self.assertIn("bounding set: dac_override\n", shell.stdout, shell.stderr)
 
@@ -131,8 +131,8 @@ class Output(WithCanary):
             scenario = self.write("s.toml", HEAD + guests("db", run=run, **keys) + CHECK)
             for words in ["run", scenario, "--log", "node", "--no-keep", "--cause-runs", "0"], ["sweep", scenario, "--seeds", "1..1"]:
                 with self.subTest(name=name, command=words[0]):
-                    done = subprocess.run([house.WRINGER, *words, "--out", self.results, "--color", "always"],
-                                          env=house.environment(None), capture_output=True, check=False)
+                    done = subprocess.run([test_util.WRINGER, *words, "--out", self.results, "--color", "always"],
+                                          env=test_util.environment(None), capture_output=True, check=False)
                     said = done.stdout + done.stderr
                     self.assertIn(rb"\x1b]0;", said)
                     self.assertNotRegex(said, rb"\x1b\]|\x1b\[35m|[\x07\r]|\xc2\x9b")
@@ -160,4 +160,4 @@ class Memory(WithCanary):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

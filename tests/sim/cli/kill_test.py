@@ -18,8 +18,8 @@ import threading
 import time
 import unittest
 
-import house
-from house import InScratch, records
+import test_util
+from test_util import InScratch, records
 
 SEEDS = 400
 ROUNDS = 20
@@ -39,9 +39,9 @@ class Storm:
     def __init__(self, args):
         self.told = {}
         self.process = subprocess.Popen(
-            [house.WRINGER, "sweep", *args, "--jsonl", "-q"],
+            [test_util.WRINGER, "sweep", *args, "--jsonl", "-q"],
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
-            cwd=house.SOURCE, env=house.environment())
+            cwd=test_util.SOURCE, env=test_util.environment())
         self.reader = threading.Thread(target=self.listen)
         self.reader.start()
 
@@ -142,8 +142,8 @@ class KilledRun(InScratch):
 
     def start(self, *args):
         process = subprocess.Popen(
-            [house.WRINGER, *args, "-j", "1", "--out", self.results], text=True,
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=house.environment())
+            [test_util.WRINGER, *args, "-j", "1", "--out", self.results], text=True,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=test_util.environment())
         self.addCleanup(process.kill)
         return process
 
@@ -177,7 +177,7 @@ class KilledRun(InScratch):
     def test_one_kill_does_not_change_a_shrunk_file(self):
         texts = []
         for victim in ("none", "the original run", "the first proposal"):
-            process = self.start("shrink", self.tiny, "--seed", "1", *house.MUTANT, "--set",
+            process = self.start("shrink", self.tiny, "--seed", "1", *test_util.MUTANT, "--set",
                                  "run.length=1s", "--no-probe", "-o", self.path("small.toml"))
             if victim == "the first proposal":
                 next(line for line in process.stdout if line.startswith("  start"))
@@ -190,4 +190,4 @@ class KilledRun(InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

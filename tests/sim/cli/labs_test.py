@@ -11,8 +11,8 @@ import shlex
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 ROW = re.compile(r"^\| `(scenarios/\S+\.toml[^`]*)` \| (.*) \|$", re.M)
 
@@ -50,7 +50,7 @@ def run(command):
 
 
 def pages():
-    return sorted(pathlib.Path(house.SOURCE, "docs/learn/labs").glob("[0-9]*"))
+    return sorted(pathlib.Path(test_util.SOURCE, "docs/learn/labs").glob("[0-9]*"))
 
 
 class Labs(unittest.TestCase):
@@ -72,7 +72,7 @@ def write():
 
 
 if __name__ == "__main__":
-    arguments = house.set_up(sys.argv)
+    arguments = test_util.set_up(sys.argv)
     if "--write" in arguments:
         write()
     else:

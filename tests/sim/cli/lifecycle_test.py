@@ -6,7 +6,7 @@ import sys
 import tomllib
 import unittest
 
-import house
+import test_util
 import images_test
 from services_test import CHECK, HEAD, IDLE, command, faults, file, guests
 
@@ -152,10 +152,10 @@ class KillProcess(images_test.WithImages):
         scenario = self.write("s.toml", HEAD + guests("plain", run=IDLE) + guests("worker", run=IDLE, restart="always") +
                               guests("job", role="job", run="true", restart="on-failure") +
                               guests("spared", run=IDLE, restart="always", exclude_faults=["crash"]))
-        dumps = [tomllib.loads(house.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout) for seed in range(1, 17)]
+        dumps = [tomllib.loads(test_util.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout) for seed in range(1, 17)]
         self.assertEqual({fault["node"] for dump in dumps for fault in dump["faults"].get("timeline", []) if fault["do"] == "kill-process"},
                          {"worker"})
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -9,7 +9,7 @@ import sys
 import unittest
 
 import course_mistakes
-import house
+import test_util
 
 SOLUTIONS = "scenarios/course/solutions/"
 SMALL = "--node-count 3 --time-limit 2 --rate 30 --seed 1"
@@ -94,10 +94,10 @@ WORKLOADS = [
 ]
 
 
-class Maelstrom(house.InScratch):
+class Maelstrom(test_util.InScratch):
     def call(self, code, *words):
         """Returns the output, with single spaces between its words."""
-        done = house.wringer(*words, "--out", self.results)
+        done = test_util.wringer(*words, "--out", self.results)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return " ".join((done.stdout + done.stderr).split())
 
@@ -168,7 +168,7 @@ class Maelstrom(house.InScratch):
         self.assertRegex(said, "liveness/unserved.*n0 responded to `cas` with.*not yet")
 
     def test_a_node_must_serve_again_even_if_the_load_saw_too_little_of_it(self):
-        judge = f"{house.SOURCE}/tests/sim/judge"
+        judge = f"{test_util.SOURCE}/tests/sim/judge"
         options = f"{judge}/node.py BUG --folder {judge} -w lin-kv --nodes n1,n2,n3 --time-limit 2 --seed 1 --no-keep --cause-runs 0"
         crash = ("--set", 'faults.timeline=[{ at = "50ms", do = "crash", node = "n3", for = "50ms" }]')
         said = self.maelstrom(1, "/usr/bin/python3", options.replace("BUG", "follower-refuses"), *crash)
@@ -321,4 +321,4 @@ for line in sys.stdin:
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

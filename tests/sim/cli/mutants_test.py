@@ -13,14 +13,14 @@ import re
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 
 def planted():
     names = set()
     for list_of in ("mutants.def", "planted.def"):
-        path = os.path.join(house.SOURCE, "engine", "base", list_of)
+        path = os.path.join(test_util.SOURCE, "engine", "base", list_of)
         with open(path, encoding="utf-8") as file:
             names |= set(re.findall(r'WR_MUTANT_DEF\(\w+, "(\w+)"',
                                     file.read()))
@@ -28,7 +28,7 @@ def planted():
 
 
 def stories():
-    folder = os.path.join(house.SOURCE, "scenarios", "mutants")
+    folder = os.path.join(test_util.SOURCE, "scenarios", "mutants")
     return {os.path.basename(path)[:-len(".toml")]: path
             for path in glob.glob(os.path.join(folder, "*.toml"))}
 
@@ -41,7 +41,7 @@ def verdict(path, *words):
 def first_hit(path):
     """Returns the first seed of the range with which the scenario shows the
     violation that it expects, or None."""
-    for seed in house.seeds_of(path):
+    for seed in test_util.seeds_of(path):
         code, shown = verdict(path, "--seed", seed)
         if code == 0 and shown["expected"] in [v["id"] for v in shown["violations"]]:
             return seed
@@ -59,7 +59,7 @@ class ClassicBugs(unittest.TestCase):
                 with open(path, encoding="utf-8") as file:
                     self.assertIn(f'mutants = ["{name}"]', file.read())
                 hit = first_hit(path)
-                self.assertIsNotNone(hit, f"none of {house.SEEDS} seeds shows the bug")
+                self.assertIsNotNone(hit, f"none of {test_util.SEEDS} seeds shows the bug")
                 seed = ("--seed", hit)
                 # The default rules find the bug, without help from [expect].
                 code, plain = verdict(path, *seed, "--no-expect")
@@ -79,4 +79,4 @@ class ClassicBugs(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

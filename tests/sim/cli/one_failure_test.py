@@ -11,7 +11,7 @@ import json
 import sys
 import unittest
 
-import house
+import test_util
 
 SECOND = 10**9
 BACKUPS = 'replication.primary_backup = { degrade = "shrink", %s }'
@@ -42,11 +42,11 @@ faults.timeline = [{ id = "f", at = "2s", %s }]
 """
 
 
-class OneFailureTest(house.InScratch):
+class OneFailureTest(test_util.InScratch):
     def late_calls(self, scenario):
         """The calls long after the fault, and before it is healed."""
         history = self.path("history.jsonl")
-        done = house.wringer("run", self.write("one.toml", scenario), "--no-keep",
+        done = test_util.wringer("run", self.write("one.toml", scenario), "--no-keep",
                              "--history", history)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         with open(history, encoding="utf-8") as file:
@@ -65,4 +65,4 @@ class OneFailureTest(house.InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -22,8 +22,8 @@ import time
 import unittest
 import urllib.request
 
-import house
-from house import MUTANT, InScratch, wringer
+import test_util
+from test_util import MUTANT, InScratch, wringer
 
 SMOKE = "scenarios/smoke/three_nodes.toml"
 ASYNC = "scenarios/gallery/async-failover.toml"
@@ -33,9 +33,9 @@ class Streams(InScratch):
     """stdout has the complete result, or the exit code reports the failure."""
 
     def run_to(self, stdout, *args, **more):
-        return subprocess.run([house.WRINGER, *args], stdout=stdout,
+        return subprocess.run([test_util.WRINGER, *args], stdout=stdout,
                               stderr=subprocess.PIPE, text=True,
-                              cwd=house.SOURCE, env=house.environment(),
+                              cwd=test_util.SOURCE, env=test_util.environment(),
                               timeout=1200, check=False, **more)
 
     def test_a_result_that_cannot_be_written_is_no_success(self):
@@ -117,8 +117,8 @@ class Streams(InScratch):
             fcntl.ioctl(side, termios.TIOCSWINSZ,
                         struct.pack("HHHH", 50, columns, 0, 0))
             child = subprocess.Popen(
-                [house.WRINGER, "run", ASYNC, "--ascii"], stdout=side,
-                cwd=house.SOURCE, env=house.environment({"COLUMNS": ""}))
+                [test_util.WRINGER, "run", ASYNC, "--ascii"], stdout=side,
+                cwd=test_util.SOURCE, env=test_util.environment({"COLUMNS": ""}))
             os.close(side)
             text = b""
             try:
@@ -191,7 +191,7 @@ class Documents(unittest.TestCase):
                      "docs/reference/crashcheck.md", "docs/how-to/compare.md", "docs/concepts/swarm.md",
                      "docs/database/queries.md", "docs/database/clusters.md", "docs/database/backup.md",
                      "docs/database/transactions.md"):
-            with open(os.path.join(house.SOURCE, page), encoding="utf-8") as file:
+            with open(os.path.join(test_util.SOURCE, page), encoding="utf-8") as file:
                 text += file.read().replace("\\\n", " ")
         lines = re.findall(r"(?m)^(?:\$ )?(?:scripts/)?(wringer .*)$", text)
         for command in ("run", "verify", "crashcheck", "compare", "sweep"):
@@ -218,9 +218,9 @@ class Progress(InScratch):
         main, side = pty.openpty()
         long = ["run", self.tiny, "--seed", "1", "--set", "run.length=10h",
                 "--set", 'run.limits.wall="2500ms"']
-        with subprocess.Popen([house.WRINGER, *long], stdout=subprocess.PIPE,
-                              stderr=side, cwd=house.SOURCE,
-                              env=house.environment()) as child:
+        with subprocess.Popen([test_util.WRINGER, *long], stdout=subprocess.PIPE,
+                              stderr=side, cwd=test_util.SOURCE,
+                              env=test_util.environment()) as child:
             child.stdout.read()
         os.close(side)
         shown = os.read(main, 1 << 16).decode()
@@ -318,9 +318,9 @@ class Options(InScratch):
             resource.setrlimit(resource.RLIMIT_FSIZE, (4096, 4096))
 
         done = subprocess.run(
-            [house.WRINGER, "run", self.tiny, "--history", self.path("h")],
-            capture_output=True, text=True, cwd=house.SOURCE, check=False,
-            env=house.environment(), preexec_fn=no_room)
+            [test_util.WRINGER, "run", self.tiny, "--history", self.path("h")],
+            capture_output=True, text=True, cwd=test_util.SOURCE, check=False,
+            env=test_util.environment(), preexec_fn=no_room)
         self.assertEqual(done.returncode, 5, done.stderr)
         self.assertIn("PASS", done.stdout)
         self.assertIn("cannot write", done.stderr)
@@ -340,9 +340,9 @@ class WallLimit(InScratch):
 
     def test_who_reads_the_trace_may_take_their_time(self):
         with subprocess.Popen(
-                [house.WRINGER, "run", self.tiny, "--log", "all", "--set",
+                [test_util.WRINGER, "run", self.tiny, "--log", "all", "--set",
                  'run.limits.wall="5s"'], stdout=subprocess.PIPE,
-                cwd=house.SOURCE, env=house.environment()) as child:
+                cwd=test_util.SOURCE, env=test_util.environment()) as child:
             child.stdout.read(1)
             time.sleep(6)
             self.assertIn(b"PASS", child.stdout.read()[-2000:])
@@ -401,7 +401,7 @@ class Labs(unittest.TestCase):
             with socket.create_server(("127.0.0.1", 0)) as free:
                 port = free.getsockname()[1]
             with subprocess.Popen(
-                    [house.WRINGER, "playground", "--no-open", "--dir", "site",
+                    [test_util.WRINGER, "playground", "--no-open", "--dir", "site",
                      "--port", str(port)], cwd=folder,
                     env={**os.environ, "PATH": ".:" + os.environ["PATH"]},
                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
@@ -439,7 +439,7 @@ class Labs(unittest.TestCase):
     def test_a_playground_that_is_not_built_says_how_to_build_it(self):
         with tempfile.TemporaryDirectory() as folder:
             binary = os.path.join(folder, "wringer")
-            shutil.copy(house.WRINGER, binary)
+            shutil.copy(test_util.WRINGER, binary)
             done = subprocess.run([binary, "playground", "--no-open"],
                                   capture_output=True, text=True, timeout=600,
                                   check=False)
@@ -448,4 +448,4 @@ class Labs(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -10,7 +10,7 @@ import sys
 import tempfile
 import unittest
 
-import house
+import test_util
 
 # Short runs whose report contains a story: lost writes, old reads, two
 # leaders, and a rule that only an oracle checks.
@@ -35,7 +35,7 @@ faults.timeline = [{ id = "w", at = "1s", do = "wipe", node = "all", for = "500m
 def page_of(scenario, *options):
     with tempfile.TemporaryDirectory() as folder:
         path = os.path.join(folder, "page.html")
-        done = house.wringer("run", scenario, "--no-keep", "--html", path,
+        done = test_util.wringer("run", scenario, "--no-keep", "--html", path,
                              *options)
         with open(path, encoding="utf-8") as file:
             return done, file.read()
@@ -176,13 +176,13 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
             file.write(WIPED)
             file.flush()
             self.assertIn("did not recover: n1, n2, n3 lost",
-                          house.wringer("explain", file.name).stdout)
+                          test_util.wringer("explain", file.name).stdout)
         with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
-            with open(os.path.join(house.SOURCE, STORIES[0]), encoding="utf-8") as source:
+            with open(os.path.join(test_util.SOURCE, STORIES[0]), encoding="utf-8") as source:
                 file.write(source.read().split("\n[expect]")[0])
             file.flush()
             self.assertIn("acknowledged writes lost: ",
-                          house.wringer("explain", file.name).stdout)
+                          test_util.wringer("explain", file.name).stdout)
 
     def test_a_stopped_run_claims_only_what_it_showed(self):
         data = data_of(page_of(STORIES[0], "--until", "1s")[1])
@@ -243,10 +243,10 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
         self.assertEqual(page_of(scenario)[1], page_of(scenario)[1])
 
     def test_a_page_has_a_place_before_the_run(self):
-        done = house.wringer("run", STORIES[0], "--html", "/no/such/folder/h")
+        done = test_util.wringer("run", STORIES[0], "--html", "/no/such/folder/h")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("--html", done.stderr)
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

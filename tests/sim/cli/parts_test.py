@@ -17,8 +17,8 @@ import sys
 import time
 import unittest
 
-import house
-from house import MUTANT, InScratch, records
+import test_util
+from test_util import MUTANT, InScratch, records
 
 SEEDS = ["--seeds", "1..30"]
 
@@ -78,7 +78,7 @@ class WithFakes(InScratch):
 
     def local(self):
         """The exit code and result of an equal sweep in one process."""
-        done = house.wringer("sweep", *self.plan, "--json", "--out",
+        done = test_util.wringer("sweep", *self.plan, "--json", "--out",
                              self.path("local"))
         return done.returncode, comparable(json.loads(done.stdout))
 
@@ -113,14 +113,14 @@ class Sweep(WithFakes):
     def test_a_killed_part_goes_on_where_it_was(self):
         self.sweep(*self.plan, "--runs", "0")
         part = ["sweep", "--resume", self.latest(), "--part"]
-        with subprocess.Popen([house.WRINGER, *part, "1/2", "-j", "1"],
-                              cwd=house.SOURCE, stdout=subprocess.DEVNULL,
-                              env=house.environment()) as first:
+        with subprocess.Popen([test_util.WRINGER, *part, "1/2", "-j", "1"],
+                              cwd=test_util.SOURCE, stdout=subprocess.DEVNULL,
+                              env=test_util.environment()) as first:
             while not records(self.latest())[0] and first.poll() is None:
                 time.sleep(0.002)
             first.kill()
         for k in (1, 2):
-            self.assertEqual(house.wringer(*part, f"{k}/2").returncode, 0)
+            self.assertEqual(test_util.wringer(*part, f"{k}/2").returncode, 0)
         self.check(*self.sweep_json("--resume", self.latest()))
 
     def test_slurm_gets_a_job_array(self):
@@ -139,7 +139,7 @@ class Sweep(WithFakes):
                     if " sweep --resume " in line]
         self.assertEqual(commands[0][-2:], ["--part", "2/3"])
         for command in commands:
-            done = house.wringer(*command)
+            done = test_util.wringer(*command)
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("30 runs", done.stdout)
         self.assertIn("30 completed earlier", done.stdout)
@@ -154,7 +154,7 @@ class Sweep(WithFakes):
         before = len(records(self.latest())[0])
         commands = [line.split()[1:] for line in done.stderr.splitlines()
                     if " sweep --resume " in line]
-        self.assertEqual([house.wringer(*c).returncode for c in commands], [0, 0])
+        self.assertEqual([test_util.wringer(*c).returncode for c in commands], [0, 0])
         self.assertGreater(len(records(self.latest())[0]), before)
 
     def test_local_parts_share_the_time(self):
@@ -169,10 +169,10 @@ class Sweep(WithFakes):
 
     def test_an_interrupted_sweep_cancels_its_jobs(self):
         with subprocess.Popen(
-                [house.WRINGER, "sweep", *self.plan, "--out", self.results,
+                [test_util.WRINGER, "sweep", *self.plan, "--out", self.results,
                  "--runner", "slurm", "--parts", "3"],
-                cwd=house.SOURCE, stdout=subprocess.PIPE, text=True,
-                env=house.environment(dict(self.env, HANG="1"))) as sweep:
+                cwd=test_util.SOURCE, stdout=subprocess.PIPE, text=True,
+                env=test_util.environment(dict(self.env, HANG="1"))) as sweep:
             log = self.latest("logs/runner.log")
             while not os.path.exists(log) or os.path.getsize(log) == 0:
                 time.sleep(0.01)
@@ -215,7 +215,7 @@ class Sweep(WithFakes):
 
 class Compare(WithFakes):
     def compare(self, *args, env=None):
-        return house.wringer("compare", self.tiny, "--axis",
+        return test_util.wringer("compare", self.tiny, "--axis",
                              "replication.model=raft,primary_backup", "--seeds",
                              "3", "--out", self.results, *args, env=env)
 
@@ -231,4 +231,4 @@ class Compare(WithFakes):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -6,7 +6,7 @@ import pathlib
 import sys
 import unittest
 
-import house
+import test_util
 import samples
 
 TUTORIAL, PROGRAMS = samples.PAGES_WITH_GUESTS
@@ -15,18 +15,18 @@ TUTORIAL, PROGRAMS = samples.PAGES_WITH_GUESTS
 class Guides(samples.Reader):
     def setUp(self):
         super().setUp()
-        self.bin = pathlib.Path(house.WRINGER).parent
+        self.bin = pathlib.Path(test_util.WRINGER).parent
 
     def test_programs(self):
         self.follow(PROGRAMS)
 
     def test_the_tutorial_ends_with_the_stored_project(self):
         self.follow(TUTORIAL)
-        stored = pathlib.Path(house.SOURCE, "scenarios/programs/tutorial")
+        stored = pathlib.Path(test_util.SOURCE, "scenarios/programs/tutorial")
         for name in "kv.toml", "app/server.py", "app/storage.py", "app/client.py":
             written = pathlib.Path(self.path(name)).read_text(encoding="utf-8")
             self.assertTrue((stored / name).read_text(encoding="utf-8").endswith(written), name)
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -11,8 +11,8 @@ import subprocess
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 PYTHON = "/usr/bin/python3 -S "
 
@@ -166,10 +166,10 @@ HAS_LAST = 'n=$(tail -n 1 $WRINGER_ACKS); test "0$(cat state)" -ge "0$n"'
 
 def program_path(name):
     """The path of a program of the test data, quoted for the shell."""
-    return shlex.quote(f"{house.SOURCE}/tests/testdata/programs/{name}")
+    return shlex.quote(f"{test_util.SOURCE}/tests/testdata/programs/{name}")
 
 
-class Programs(house.InScratch):
+class Programs(test_util.InScratch):
     def check(self, run, verify, *words, setup=None, env=None):
         more = ("--setup", setup) if setup else ()
         words += ("--out", self.results, "--for", "0")
@@ -453,7 +453,7 @@ class Programs(house.InScratch):
             unshare = []
         child = self.path("child")
         subprocess.run(
-            unshare + [house.WRINGER, "crashcheck", "--run", "echo a > f",
+            unshare + [test_util.WRINGER, "crashcheck", "--run", "echo a > f",
                        "--verify", "test -s f || test ! -e f || "
                        f"{{ sleep 600 & echo $! > {child}; wait; }}",
                        "--verify-limit", "1", "--for", "0", "--max-states", "4"],
@@ -721,7 +721,7 @@ while True:
         if subprocess.run(unshare + ["true"], capture_output=True).returncode:
             unshare = []
         done = subprocess.run(
-            unshare + [house.WRINGER, "crashcheck", "--setup",
+            unshare + [test_util.WRINGER, "crashcheck", "--setup",
                        "truncate -s 4096 old; ln old db", "--run",
                        PYTHON + self.write("save.py", MAP_AFTER_UNLINK),
                        "--verify", 'test ! -s "$WRINGER_ACKS" || grep DATA db',
@@ -753,4 +753,4 @@ while True:
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

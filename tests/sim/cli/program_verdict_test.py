@@ -11,7 +11,7 @@ import subprocess
 import sys
 import unittest
 
-import house
+import test_util
 
 PYTHON = "/usr/bin/python3 -S "
 CODES = {"pass": 0, "fail": 1, "inconclusive": 4, "cut_short": 7}
@@ -51,15 +51,15 @@ int main(void) { return put(open("n", O_WRONLY)); }
 """
 
 
-class Verdicts(house.InScratch):
+class Verdicts(test_util.InScratch):
     def check(self, verdict, setup, run, verify, *words, env=None, before=()):
         """Returns the JSON document, which must have this verdict."""
         limit = () if "--for" in words else ("--for", "0")
         done = subprocess.run(
-            [*before, house.WRINGER, "crashcheck", "--setup", setup, "--run", run,
+            [*before, test_util.WRINGER, "crashcheck", "--setup", setup, "--run", run,
              "--verify", verify, "--json", "--out", self.results, *limit, *words],
             capture_output=True, text=True, cwd=self.folder, timeout=1200,
-            env=house.environment(env), check=False)
+            env=test_util.environment(env), check=False)
         self.assertEqual(done.returncode, CODES[verdict], done.stdout + done.stderr)
         doc = json.loads(done.stdout)
         self.assertEqual(doc["verdict"], verdict)
@@ -89,11 +89,11 @@ class Verdicts(house.InScratch):
     def test_a_wakeup_is_no_answer_in_a_default_container_either(self):
         server = PYTHON + self.write("server.py", SERVER)
         self.finding("printf 0 > n", f"{server} answer sync wake", HAS_LAST,
-                     before=[f"{house.SOURCE}/scripts/checks/without-namespaces"])
+                     before=[f"{test_util.SOURCE}/scripts/checks/without-namespaces"])
 
     def test_a_daemon_is_killed_and_reported_without_namespaces(self):
         doc = self.check("pass", "echo old > f", "echo 1 > pid; setsid -f sleep 1000", "test -s f",
-                         before=[f"{house.SOURCE}/scripts/checks/without-namespaces"])
+                         before=[f"{test_util.SOURCE}/scripts/checks/without-namespaces"])
         self.assertIn("1 process was still running and was killed", doc["left_running"])
 
     def test_a_printed_acknowledgement_has_the_date_at_which_it_entered_a_pipe(self):
@@ -157,7 +157,7 @@ class Verdicts(house.InScratch):
                          "--run-limit", "1s", "--verify-limit", "1min")
         self.assertIn("Start a server in the background", doc["cut_short"][0])
         for flag, value in (("--for", "1parsec"), ("--for", "1000h"), ("--run-limit", "0")):
-            done = house.wringer("crashcheck", "--run", "true", "--verify", "true", flag, value)
+            done = test_util.wringer("crashcheck", "--run", "true", "--verify", "true", flag, value)
             self.assertEqual(done.returncode, 2, done.stdout)
             self.assertIn(f"error: {flag}: ", done.stderr)
 
@@ -252,4 +252,4 @@ class Verdicts(house.InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

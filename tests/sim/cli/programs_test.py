@@ -12,7 +12,7 @@ import subprocess
 import sys
 import unittest
 
-import house
+import test_util
 
 FIRST = "scenarios/programs/first.toml"
 POWER = "scenarios/programs/gallery/redis-power-loss.toml"
@@ -28,9 +28,9 @@ nodes = ["n1"]
 IDLE = SHELL + 'run = "sleep 1000"\n'
 
 
-class WithPrograms(house.InScratch):
+class WithPrograms(test_util.InScratch):
     def call(self, code, *words):
-        done = house.wringer(*words, "--out", self.results)
+        done = test_util.wringer(*words, "--out", self.results)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return " ".join((done.stdout + done.stderr).split())
 
@@ -43,16 +43,16 @@ class WithPrograms(house.InScratch):
 
 class Gallery(WithPrograms):
     def test_the_stories_of_redis_fail_and_their_controls_pass(self):
-        done = subprocess.run([os.path.join(house.SOURCE, "scripts/checks/programs-gallery"), "redis"], check=False,
-                              env=house.environment({"WRINGER": house.WRINGER}), capture_output=True, text=True)
+        done = subprocess.run([os.path.join(test_util.SOURCE, "scripts/checks/programs-gallery"), "redis"], check=False,
+                              env=test_util.environment({"WRINGER": test_util.WRINGER}), capture_output=True, text=True)
         self.assertEqual((done.returncode, done.stdout.count("ok  ")), (0, 4), done.stdout + done.stderr)
 
     def test_all_files_are_valid(self):
-        self.call(0, "scenario", "check", *glob.glob(house.SOURCE + "/scenarios/programs/**/*.toml", recursive=True))
+        self.call(0, "scenario", "check", *glob.glob(test_util.SOURCE + "/scenarios/programs/**/*.toml", recursive=True))
 
     def test_the_reference_is_that_of_the_schema(self):
-        page = pathlib.Path(house.SOURCE, "docs/reference/program-keys.md").read_text(encoding="utf-8")
-        self.assertEqual(page.split("-->\n")[1], house.wringer("scenario", "reference", "programs").stdout)
+        page = pathlib.Path(test_util.SOURCE, "docs/reference/program-keys.md").read_text(encoding="utf-8")
+        self.assertEqual(page.split("-->\n")[1], test_util.wringer("scenario", "reference", "programs").stdout)
 
 
 class FirstStart(WithPrograms):
@@ -128,7 +128,7 @@ serve(Client)
         operations = [{"op": "put", "key": "k", "value": "v"}, {"op": "get", "key": "k"}, {"op": "delete", "key": "k"}]
         done = subprocess.run([sys.executable, "-B", client, "n1"], capture_output=True, text=True,
                               input="".join(json.dumps(operation) + "\n" for operation in operations), check=True,
-                              env=house.environment({"PYTHONPATH": house.SOURCE + "/sim/linux"}))
+                              env=test_util.environment({"PYTHONPATH": test_util.SOURCE + "/sim/linux"}))
         put, get, delete = map(json.loads, done.stdout.splitlines())
         self.assertEqual([put["type"], get["type"], delete["type"]], ["ok", "fatal", "fatal"])
         self.assertIn("Client.get() must return", get["error"])
@@ -149,7 +149,7 @@ serve(Client)
                       {"op": "cas", "expected": "w"}, {"op": "put", "key": "rejected"}, {"op": "put", "key": "k"}]
         done = subprocess.run([sys.executable, "-B", client, "down", "n1", "n2"], capture_output=True, text=True,
                               input="".join(json.dumps(operation) + "\n" for operation in operations), check=True,
-                              env=house.environment({"PYTHONPATH": house.SOURCE + "/sim/linux"}))
+                              env=test_util.environment({"PYTHONPATH": test_util.SOURCE + "/sim/linux"}))
         results = [json.loads(line) for line in done.stdout.splitlines()]
         self.assertEqual([(result["type"], result["node"]) for result in results],
                          [("fail", "down"), ("ok", "n1"), ("ok", "n1"), ("fail", "n1"), ("fail", "n1"), ("unknown", "n2")])
@@ -205,7 +205,7 @@ class Failures(WithPrograms):
         self.assertIn("exited with code 7", self.run_text(1, SHELL + 'run = "sleep 1; exit 7"\n', "--no-keep"))
 
     def test_a_server_that_does_not_start_again_leaves_its_data_unchecked(self):
-        text = pathlib.Path(house.SOURCE, FIRST).read_text().replace(
+        text = pathlib.Path(test_util.SOURCE, FIRST).read_text().replace(
             '"exec python3 /files/server.py', '"mkdir once && exec python3 /files/server.py')
         said = self.run_text(1, text.replace('"power-loss"', '"crash"'), "--seed", "1", "--no-keep", "--cause-runs", "0")
         self.assertIn("FAIL liveness/halt", said)
@@ -339,4 +339,4 @@ timeline = [{ id = "f", at = "1500ms", do = "power-loss", node = "n1", for = "10
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -6,8 +6,8 @@ import json
 import sys
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 SCENARIO = "scenarios/smoke/three_nodes.toml"
 SHORT = ("--set", "run.length=2s", "--set", "workload.preload=true")
@@ -57,4 +57,4 @@ class Query(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -11,7 +11,7 @@ import sys
 import tomllib
 import unittest
 
-import house
+import test_util
 from services_test import CHECK, IDLE, WithScenarios, command, faults, file, guests
 
 
@@ -127,4 +127,4 @@ class StartDate(WithScenarios):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

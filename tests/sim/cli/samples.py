@@ -20,7 +20,7 @@ import subprocess
 import tempfile
 import unittest
 
-import house
+import test_util
 
 # These pages start programs as nodes, so program_guides_test.py follows them.
 PAGES_WITH_GUESTS = ("docs/start/tutorial.md", "docs/how-to/programs.md")
@@ -99,28 +99,28 @@ def unpack_archive():
     """Builds the archive of a release for this test module, and returns its top directory."""
     directory = tempfile.TemporaryDirectory()
     unittest.addModuleCleanup(directory.cleanup)
-    build = pathlib.Path(house.WRINGER).parents[2]
-    subprocess.run([f"{house.SOURCE}/scripts/dist/release", "--build", build, "--out", directory.name, "archive"],
-                   check=True, env=house.environment({"WRINGER_NO_INSTALL": "1"}))
+    build = pathlib.Path(test_util.WRINGER).parents[2]
+    subprocess.run([f"{test_util.SOURCE}/scripts/dist/release", "--build", build, "--out", directory.name, "archive"],
+                   check=True, env=test_util.environment({"WRINGER_NO_INSTALL": "1"}))
     subprocess.run("sha256sum --quiet -c SHA256SUMS && tar xf wringer-*.tar.gz", shell=True, check=True,
                    cwd=directory.name)
     [top] = pathlib.Path(directory.name).glob("wringer-*/")
     return top
 
 
-class Reader(house.InScratch):
+class Reader(test_util.InScratch):
     """A user in an empty directory, who has the programs of `bin` on the PATH."""
 
     bin = None
 
     def sh(self, command, **variables):
-        env = house.environment({"PATH": f"{self.bin}:/usr/bin:/bin", **GIT_USER, **variables})
+        env = test_util.environment({"PATH": f"{self.bin}:/usr/bin:/bin", **GIT_USER, **variables})
         return subprocess.run(["bash", "-e", "-c", command], cwd=self.folder, env=env, text=True,
                               capture_output=True, timeout=1200, check=False)
 
     def follow(self, name):
         """Carries out the steps of the page `name`, and checks or renews its samples."""
-        path = pathlib.Path(house.SOURCE, name)
+        path = pathlib.Path(test_util.SOURCE, name)
         page = path.read_text(encoding="utf-8")
         self.bucket, edits = "", []
         for step in steps_of(page):

@@ -12,8 +12,8 @@ import sys
 import time
 import unittest
 
-import house
-from house import wringer
+import test_util
+from test_util import wringer
 
 # A mutant of any model that is detected within a few runs, and one that 2 runs
 # do not detect.
@@ -110,10 +110,10 @@ class Score(unittest.TestCase):
         self.assertIs(doc["complete"], False)
         self.assertGreater(doc["mutants"][0]["runs"], 0)
         with subprocess.Popen(
-                [house.WRINGER, "score", "--mutant", RARE, "--mutant", EASY,
+                [test_util.WRINGER, "score", "--mutant", RARE, "--mutant", EASY,
                  "--runs", "100000"], stdout=subprocess.PIPE,
-                stderr=subprocess.PIPE, text=True, cwd=house.SOURCE,
-                env=house.environment()) as child:
+                stderr=subprocess.PIPE, text=True, cwd=test_util.SOURCE,
+                env=test_util.environment()) as child:
             self.assertIn(EASY, child.stderr.readline())
             child.send_signal(signal.SIGINT)
             text = child.stdout.read()
@@ -123,10 +123,10 @@ class Score(unittest.TestCase):
 
     def test_a_worker_that_is_killed_detects_nothing(self):
         with subprocess.Popen(
-                [house.WRINGER, "score", "--json", "--mutant", RARE, "--runs",
+                [test_util.WRINGER, "score", "--json", "--mutant", RARE, "--runs",
                  "2", "-j", "1"], stdout=subprocess.PIPE,
-                stderr=subprocess.PIPE, text=True, cwd=house.SOURCE,
-                env=house.environment()) as child:
+                stderr=subprocess.PIPE, text=True, cwd=test_util.SOURCE,
+                env=test_util.environment()) as child:
             workers = pathlib.Path(
                 f"/proc/{child.pid}/task/{child.pid}/children")
             while child.poll() is None:
@@ -151,4 +151,4 @@ class Score(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -9,7 +9,7 @@ import sys
 import tomllib
 import unittest
 
-import house
+import test_util
 
 # Replaces `data` and then `sum`. A crash in between leaves files that do not match.
 TWO_FILES = """
@@ -59,13 +59,13 @@ run = "sh /files/run.sh"
 BETWEEN = 'when = { call = "rename", file = "sum.*" }'
 
 
-class Scenarios(house.InScratch):
+class Scenarios(test_util.InScratch):
     def scenario(self, faults="", more=""):
         timeline = f"faults.timeline = [{faults}]" if faults else ""
         return self.write("files.toml", SCENARIO % (timeline, more))
 
     def call(self, code, *words):
-        done = house.wringer(*words)
+        done = test_util.wringer(*words)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return " ".join((done.stdout + done.stderr).split())
 
@@ -74,7 +74,7 @@ class Scenarios(house.InScratch):
                          "--ledger", *words)
 
     def drawn(self, scenario, seed, *words):
-        done = house.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed), *words)
+        done = test_util.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed), *words)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
@@ -153,7 +153,7 @@ class Triggers(Scenarios):
 
 class Swarm(Scenarios):
     def sweep(self, code, scenario, *words):
-        done = house.wringer("sweep", scenario, "--swarm", "--out", self.results, "--jsonl", *words)
+        done = test_util.wringer("sweep", scenario, "--swarm", "--out", self.results, "--jsonl", *words)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         records = [json.loads(line) for line in done.stdout.splitlines() if '"wringer-record-1"' in line]
         return sorted(records, key=lambda record: int(record["seed"], 16))
@@ -190,7 +190,7 @@ class Swarm(Scenarios):
     def test_it_aims_at_reads_in_recovery_and_counts_all_sites(self):
         scenario = self.scenario()
         self.assertIn('call = "read", file = "sum"', "".join(self.drawn(scenario, seed) for seed in range(1, 25)))
-        done = house.wringer("sweep", scenario, "--swarm", "--out", self.results, "--seeds", "1..2")
+        done = test_util.wringer("sweep", scenario, "--swarm", "--out", self.results, "--seeds", "1..2")
         self.assertRegex(done.stdout, r" \d of \d\d fault injection sites covered +not covered: ")
 
     def test_a_fixed_device_moves_no_fault(self):
@@ -281,7 +281,7 @@ class RandomCommands(Scenarios):
         self.assertIn('copies = 0 requires at = "random"', self.run_with(2, "", more=timed))
 
     def test_a_sweep_does_not_pass_if_one_never_succeeds(self):
-        done = house.wringer("sweep", self.scenario(more=self.COMMAND % "typo"), "--seeds", "1..2", "--out", self.results)
+        done = test_util.wringer("sweep", self.scenario(more=self.COMMAND % "typo"), "--seeds", "1..2", "--out", self.results)
         self.assertIn('INCONCLUSIVE   never true in 2 runs: "tidy" succeeds', done.stdout)
         self.assertNotEqual(done.returncode, 0, done.stdout)
 
@@ -315,8 +315,8 @@ class SetupCache(Scenarios):
 
     def test_a_run_is_the_same_whether_or_not_its_worker_has_the_disk(self):
         scenario = self.file()
-        records = house.wringer("sweep", scenario, "--seeds", "1..3", "-j", "1", "--jsonl", "--out", self.results).stdout
-        alone = house.wringer("run", scenario, "--seed", "3", "--json").stdout
+        records = test_util.wringer("sweep", scenario, "--seeds", "1..3", "-j", "1", "--jsonl", "--out", self.results).stdout
+        alone = test_util.wringer("run", scenario, "--seed", "3", "--json").stdout
         self.assertEqual(int(json.loads(records.splitlines()[2])["digest"], 16), int(json.loads(alone)["digest"], 16))
 
     def test_a_wiped_node_is_set_up_again(self):
@@ -328,7 +328,7 @@ class SetupCache(Scenarios):
 
 class Gallery(Scenarios):
     def test_the_scenarios_of_the_benchmark_load_and_have_no_faults(self):
-        paths = sorted(pathlib.Path(house.SOURCE, "scenarios/programs/search").glob("*.toml"))
+        paths = sorted(pathlib.Path(test_util.SOURCE, "scenarios/programs/search").glob("*.toml"))
         self.assertGreater(len(paths), 5)
         for path in paths:
             self.call(0, "scenario", "dump", str(path))
@@ -336,4 +336,4 @@ class Gallery(Scenarios):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

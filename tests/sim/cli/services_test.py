@@ -9,7 +9,7 @@ import sys
 import tomllib
 import unittest
 
-import house
+import test_util
 
 HEAD = """format = 1
 system = "programs"
@@ -50,9 +50,9 @@ STACK = guests("db", run=IDLE) + guests("test")
 CHECK = command("true", node="any", name="end")
 
 
-class WithScenarios(house.InScratch):
+class WithScenarios(test_util.InScratch):
     def call(self, code, *words, cwd=None):
-        done = house.wringer(*words, cwd=cwd or self.folder, env={"WRINGER_CACHE": self.path("cache")})
+        done = test_util.wringer(*words, cwd=cwd or self.folder, env={"WRINGER_CACHE": self.path("cache")})
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return " ".join((done.stdout + done.stderr).split())
 
@@ -61,7 +61,7 @@ class WithScenarios(house.InScratch):
                          *(("--out", self.results) if keep else ("--no-keep",)), *more)
 
     def case(self, name):
-        return os.path.join(house.SOURCE, "tests/testdata/cases/services", name + ".toml")
+        return os.path.join(test_util.SOURCE, "tests/testdata/cases/services", name + ".toml")
 
 
 class NamedHosts(WithScenarios):
@@ -217,7 +217,7 @@ class Drivers(WithScenarios):
         scenario = self.write("s.toml", HEAD + STACK)
         hits = set()
         for seed in range(1, 33):
-            dump = house.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout
+            dump = test_util.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout
             self.assertNotIn("does not affect", self.call(0, "scenario", "check", self.write("drawn.toml", dump)))
             hits |= {fault["do"] for fault in tomllib.loads(dump)["faults"].get("timeline", []) if "'test'" in str(fault)}
         self.assertTrue(hits and hits <= {"partition", "link", "reset-connections"}, hits)
@@ -238,7 +238,7 @@ class Drivers(WithScenarios):
 
     def test_packet_loss_ends_with_the_load(self):
         scenario = self.write("s.toml", HEAD + STACK)
-        drawn = [tomllib.loads(house.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout)
+        drawn = [tomllib.loads(test_util.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout)
                  for seed in range(1, 17)]
         self.assertEqual({one["network"]["loss"] for one in drawn}, {"0%"})
         self.assertIn("packet-loss", str(drawn))
@@ -470,4 +470,4 @@ os.wait(); os.write(parent, record[40:])
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -14,7 +14,7 @@ import time
 import unittest
 from unittest import mock
 
-import house
+import test_util
 
 WRINGER = ""
 SOURCE = ""
@@ -206,7 +206,7 @@ class Explain(Cli):
 
     def test_a_run_that_tested_nothing_is_not_called_sound(self):
         with open(self.path("reads.toml"), "w", encoding="utf-8") as file:
-            file.write(house.READ_ONLY)
+            file.write(test_util.READ_ONLY)
         for command in "explain", "shrink":
             done = self.wringer(command, self.path("reads.toml"), "--seed", "1")
             self.assertEqual(done.returncode, 4, done.stdout)

@@ -10,23 +10,23 @@ import sys
 import unittest
 
 import claims
-import house
+import test_util
 from page_test import data_of
 
 CASES = "tests/testdata/cases/"
 
 
-class Stories(house.InScratch):
+class Stories(test_util.InScratch):
     def page(self, scenario, *options):
         """The experiments are the subject of causes_test.py."""
         words = ["run", scenario, "--no-keep", "--cause-runs", "0", "--html",
                  self.path("p.html"), "--history", self.path("h.jsonl"), *options]
         if "scenarios/mutants/" in scenario and not options:
             # The exit code is 0 if the expected violation appears.
-            self.assertTrue(any(house.wringer(*words, "--seed", seed).returncode == 0
-                                for seed in house.seeds_of(scenario)))
+            self.assertTrue(any(test_util.wringer(*words, "--seed", seed).returncode == 0
+                                for seed in test_util.seeds_of(scenario)))
         else:
-            house.wringer(*words)
+            test_util.wringer(*words)
         with open(self.path("p.html"), encoding="utf-8") as file:
             self.html = file.read()
         return data_of(self.html), claims.History(self.path("h.jsonl"))
@@ -39,7 +39,7 @@ class Stories(house.InScratch):
 
     def test_no_sentence_contradicts_the_history(self):
         counts = collections.Counter()
-        paths = sorted(glob.glob(os.path.join(house.SOURCE, "scenarios/mutants/*.toml")))
+        paths = sorted(glob.glob(os.path.join(test_util.SOURCE, "scenarios/mutants/*.toml")))
         for path in paths + ["tests/testdata/histories/lock-lost-in-a-failover.toml"]:
             with self.subTest(os.path.basename(path)):
                 page, history = self.page(path)
@@ -131,4 +131,4 @@ class Stories(house.InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

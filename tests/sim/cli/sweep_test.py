@@ -13,8 +13,8 @@ import time
 import unittest
 import xml.etree.ElementTree
 
-import house
-from house import MUTANT, TINY, InScratch, records
+import test_util
+from test_util import MUTANT, TINY, InScratch, records
 
 # This fault fires in every run and never has an effect, because a memory
 # engine reads nothing from disk after its start.
@@ -84,7 +84,7 @@ class Results(InScratch):
         self.assertEqual(seeds, {"0x1", "0x2", "0x3"})
 
     def test_a_story_of_a_folder_runs_with_its_own_seed_alone(self):
-        with open(os.path.join(house.SOURCE, "scenarios/gallery/"
+        with open(os.path.join(test_util.SOURCE, "scenarios/gallery/"
                                "clock-step.toml"), encoding="utf-8") as file:
             story = file.read()
         os.mkdir(self.path("all"))
@@ -103,12 +103,12 @@ class NotTested(InScratch):
     def test_a_setting_that_no_generated_run_can_keep_is_an_error(self):
         words = ["fuzz", "--set", "replication.model=primary_backup", "--set", "cluster.groups=3", "--out", self.results]
         for flags in ["--runs", "2"], ["--seed", "1"]:
-            done = house.wringer(*words, *flags)
+            done = test_util.wringer(*words, *flags)
             self.assertEqual(done.returncode, 2, done.stdout)
             self.assertIn("no generated run can keep `cluster.groups`", done.stderr)
 
     def test_runs_that_test_nothing_together_are_no_pass(self):
-        path = self.write("reads.toml", house.READ_ONLY)
+        path = self.write("reads.toml", test_util.READ_ONLY)
         done = self.sweep(path, "--seeds", "1..3")
         self.assertEqual(done.returncode, 4, done.stdout)
         self.assertIn("0 passed, 0 failed, 0 inconclusive, 3 untested",
@@ -130,7 +130,7 @@ class NotTested(InScratch):
 
 class Stopped(InScratch):
     def test_a_sweep_that_was_stopped_blames_no_run(self):
-        words = [house.WRINGER, "sweep", self.tiny, "--runs", "40", "-j", "1",
+        words = [test_util.WRINGER, "sweep", self.tiny, "--runs", "40", "-j", "1",
                  "--set", "run.length=2s", "--run-limit", "5s", "--json",
                  "--out", self.results]
         with subprocess.Popen(words, stdout=subprocess.PIPE, text=True,
@@ -191,7 +191,7 @@ class Resume(InScratch):
     def test_the_newest_campaign_is_named_if_a_run_moved_latest(self):
         self.sweep(self.tiny, "--runs", "1")
         folder = os.path.basename(os.path.realpath(self.latest()))
-        house.wringer("run", self.tiny, *MUTANT, "--seed", "1", "--out",
+        test_util.wringer("run", self.tiny, *MUTANT, "--seed", "1", "--out",
                       self.results)
         self.assertIn(folder, self.sweep("--resume", self.latest()).stderr)
 
@@ -224,8 +224,8 @@ class Resume(InScratch):
         [line] = [line for line in done.stdout.splitlines()
                   if "scenario.toml" in line]
         words = shlex.split(line[line.rindex("replay "):])
-        self.assertEqual(house.wringer(*words).returncode, 4)  # the same limit
-        again = house.wringer(*words, "--until", "100ms", "--set", "run.limits.wall=2min")
+        self.assertEqual(test_util.wringer(*words).returncode, 4)  # the same limit
+        again = test_util.wringer(*words, "--until", "100ms", "--set", "run.limits.wall=2min")
         self.assertEqual(again.returncode, 0, again.stderr)
         with open(self.latest("invocation.json"), encoding="utf-8") as file:
             self.assertEqual(json.load(file)["worker_bytes"], 3 << 30)
@@ -271,7 +271,7 @@ class Kinds(InScratch):
         self.assertEqual(code, 1, doc)
         kind = doc["kinds"][0]
         folder = self.latest(os.path.join("findings", kind["name"]))
-        done = house.wringer("run", os.path.join(folder, "scenario.toml"),
+        done = test_util.wringer("run", os.path.join(folder, "scenario.toml"),
                              "--json", "--no-keep")
         self.assertEqual(done.returncode, 1, done.stderr)
         again = json.loads(done.stdout)
@@ -281,7 +281,7 @@ class Kinds(InScratch):
                   encoding="utf-8") as file:
             self.assertIn("replay", file.read())
         capsule = os.path.join(folder, "capsule.toml")
-        done = house.wringer("replay", capsule)
+        done = test_util.wringer("replay", capsule)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         self.assertIn("same verdict", done.stdout + done.stderr)
 
@@ -308,7 +308,7 @@ class Kinds(InScratch):
         words = [self.write("s.toml", sick), "--seeds", "1..3", "-j", "1"]
         self.sweep(*words)
         self.write("s.toml", TINY.replace('"200ms"', '"600s"'))
-        with subprocess.Popen([house.WRINGER, "sweep", *words, "--out", self.results],
+        with subprocess.Popen([test_util.WRINGER, "sweep", *words, "--out", self.results],
                               stdout=subprocess.PIPE, text=True) as sweep:
             sweep.stdout.readline()
             sweep.send_signal(signal.SIGINT)
@@ -377,7 +377,7 @@ class Kinds(InScratch):
         self.assertTrue(kept)
         self.assertIn(" --swarm --set replication.model=raft --set ", kept[0])
         for verb in ("verify", "prune"):
-            done = house.wringer("corpus", verb, "--seeds-file", seeds)
+            done = test_util.wringer("corpus", verb, "--seeds-file", seeds)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn(f"0 of {len(kept)} seed{'s' * (len(kept) != 1)} dropped", done.stdout)
         done = self.sweep(*swarm, "--runs", "1", "--jsonl", "--corpus", seeds)
@@ -501,4 +501,4 @@ class ForCi(InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -14,8 +14,8 @@ import sys
 import time
 import unittest
 
-import house
-from house import TINY, InScratch, wringer
+import test_util
+from test_util import TINY, InScratch, wringer
 
 BROKEN = TINY.replace("[run]", """seed = 7
 mutants = ["wal_ack_before_sync"]
@@ -132,7 +132,7 @@ class Corpus(InScratch):
 
     def test_an_waived_violation_is_a_warning(self):
         os.mkdir(self.path("kept"))
-        with open(house.SOURCE + "/scenarios/regressions/entries-sent-back.toml",
+        with open(test_util.SOURCE + "/scenarios/regressions/entries-sent-back.toml",
                   encoding="utf-8") as file:
             self.write("kept/waived.toml", file.read() + ONCE)
         self.assertIn("lost-ack appears, but only where it is allowed",
@@ -196,7 +196,7 @@ class Corpus(InScratch):
 
     def test_a_regression_that_tests_nothing_did_not_come_back(self):
         os.mkdir(self.path("kept"))
-        self.write("kept/reads.toml", "seed = 1\n" + house.READ_ONLY +
+        self.write("kept/reads.toml", "seed = 1\n" + test_util.READ_ONLY +
                    '[regression]\nviolation = "safety/lost-ack"\n')
         done = self.corpus("verify")
         self.assertEqual(done.returncode, 4, done.stdout)
@@ -222,7 +222,7 @@ class Passwords(InScratch):
             done = wringer("scenario", "dump", real, *swarm)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertNotIn("SESAME", done.stdout)
-        done = self.sweep(real, "--seeds", "1..2", *house.MUTANT)
+        done = self.sweep(real, "--seeds", "1..2", *test_util.MUTANT)
         self.assertEqual(done.returncode, 1, done.stderr)
         done = self.sweep(real, "--seeds", "1..2", "--set", "deployment.password=SESAME")
         self.assertEqual(done.returncode, 2, done.stderr)
@@ -257,7 +257,7 @@ class Passwords(InScratch):
 class Debugger(InScratch):
     def test_fibers_of_one_node_and_kept_places(self):
         done = subprocess.run(
-            [house.WRINGER, "replay", self.tiny, "--seed", "1", "--gdb", "--stop-at", "100"],
+            [test_util.WRINGER, "replay", self.tiny, "--seed", "1", "--gdb", "--stop-at", "100"],
             input="wr fibers n2\nwr next 10\nwr places\n", capture_output=True,
             text=True, timeout=600, check=False)
         if "stopped: event" not in done.stdout:
@@ -267,7 +267,7 @@ class Debugger(InScratch):
 
     def test_continue_goes_on_to_the_verdict(self):
         done = subprocess.run(
-            [house.WRINGER, "replay", self.tiny, "--seed", "1", "--gdb", "--stop-at", "100"],
+            [test_util.WRINGER, "replay", self.tiny, "--seed", "1", "--gdb", "--stop-at", "100"],
             input="help wr\ncontinue\n", capture_output=True, text=True, timeout=600,
             cwd=self.folder, check=False)
         if "stopped: event" not in done.stdout:
@@ -277,7 +277,7 @@ class Debugger(InScratch):
 
     def test_a_time_counts_from_the_end_of_the_preload(self):
         done = subprocess.run(
-            [house.WRINGER, "replay", self.tiny, "--seed", "1", "--gdb", "--stop-at", "1ns",
+            [test_util.WRINGER, "replay", self.tiny, "--seed", "1", "--gdb", "--stop-at", "1ns",
              "--set", "workload.preload=true"],
             input="", capture_output=True, text=True, timeout=600, check=False)
         stopped = re.search(r"stopped: event #(\d+)", done.stdout)
@@ -396,8 +396,8 @@ class Bisect(History):
         words = self.words("--good", self.commits[0])
         words[words.index("sh build")] = "touch ../started; sleep 60"
         process = subprocess.Popen(
-            [house.WRINGER, *words], cwd=self.repo, start_new_session=True,
-            env=house.environment({"TMPDIR": self.folder}),
+            [test_util.WRINGER, *words], cwd=self.repo, start_new_session=True,
+            env=test_util.environment({"TMPDIR": self.folder}),
             stderr=subprocess.PIPE, text=True)
         for _ in range(300):
             if glob.glob(self.path("wringer-bisect-*/started")):
@@ -484,7 +484,7 @@ class BisectForReal(History):
 
     def tool(self, ids):
         bug = "--set 'mutants=[\"wal_ack_before_sync\"]'" if ids else ""
-        return f"#!/bin/sh\nexec {shlex.quote(house.WRINGER)} \"$@\" {bug}\n"
+        return f"#!/bin/sh\nexec {shlex.quote(test_util.WRINGER)} \"$@\" {bug}\n"
 
     def test_a_scenario(self):
         scenario = self.write("real.toml",
@@ -516,4 +516,4 @@ class BisectForReal(History):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

@@ -12,7 +12,7 @@ import shlex
 import sys
 import unittest
 
-import house
+import test_util
 
 DATA = "tests/testdata/triage/"
 TORN = DATA + "torn-update.toml"
@@ -45,7 +45,7 @@ done"""
 STRIKE = 'faults.timeline = [{ when = { call = "renameat2", file = "%s" }, do = "crash", node = "same", for = "10ms" }]'
 
 
-class Triage(house.InScratch):
+class Triage(test_util.InScratch):
     def shell(self, script, faults="", name="shell.toml"):
         return self.write(name, SHELL % (faults, script))
 
@@ -54,22 +54,22 @@ class Triage(house.InScratch):
         return pathlib.Path(path)
 
     def verdict(self, *words):
-        done = house.wringer("run", *words, "--no-keep", "--json")
+        done = test_util.wringer("run", *words, "--no-keep", "--json")
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         return json.loads(done.stdout)["verdict"]
 
     def circumstance(self, scenario, *settings):
         words = [word for setting in settings for word in ("--set", setting)]
-        told = house.wringer("sweep", scenario, "--seeds", "1..1", *words, "--jsonl", "--out", self.results)
+        told = test_util.wringer("sweep", scenario, "--seeds", "1..1", *words, "--jsonl", "--out", self.results)
         self.assertEqual(told.returncode, 1, told.stdout + told.stderr)
         return json.loads(told.stdout)["circumstance"]
 
     def observations(self, *words):
-        told = json.loads(house.wringer("explain", *words, "--json").stdout)
+        told = json.loads(test_util.wringer("explain", *words, "--json").stdout)
         return {one["title"]: "\n".join(one["lines"]) for one in told["observations"]}
 
     def bug_report(self, *words):
-        done = house.wringer("run", *words, "--cause-runs", "0", "--out", self.results)
+        done = test_util.wringer("run", *words, "--cause-runs", "0", "--out", self.results)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         return self.found("bug-report.md").read_text(encoding="utf-8")
 
@@ -168,7 +168,7 @@ class Buckets(Triage):
         self.assertEqual(self.verdict(TORN, "--seed", "3")["fingerprint"], first["fingerprint"])
 
     def test_an_outage_without_a_log_line_is_told_by_its_error(self):
-        text = pathlib.Path(house.SOURCE, TORN).read_text(encoding="utf-8").replace('print("ERROR', 'str and ("')
+        text = pathlib.Path(test_util.SOURCE, TORN).read_text(encoding="utf-8").replace('print("ERROR', 'str and ("')
         scenario = self.write("silent.toml", text)
         kind, = self.sweep_json(scenario, "--seeds", "1..1")[1]["kinds"]
         self.assertEqual(kind["circumstance"], "error: store is offline")
@@ -206,7 +206,7 @@ class Buckets(Triage):
                                            "workload.mix.delete=80"), "only deletes were lost")
 
     def test_the_files_of_a_program_that_exits_by_itself_are_searched(self):
-        text = pathlib.Path(house.SOURCE, SILENT).read_text(encoding="utf-8")
+        text = pathlib.Path(test_util.SOURCE, SILENT).read_text(encoding="utf-8")
         scenario = self.write("exits.toml", text.replace("ready =", 'restart = "always"\nready ='))
         self.assertEqual(self.circumstance(scenario, "options.bug.value=buffers,exits", "faults.timeline=[]"),
                          "the value had not been written to a file yet")
@@ -249,7 +249,7 @@ class Buckets(Triage):
     def test_outages_of_our_database_are_told_apart(self):
         circumstances = {}
         for bug in "pb_reads_wait_for_dead", "raft_transfer_never_ends":
-            text = pathlib.Path(house.SOURCE, f"scenarios/mutants/{bug}.toml").read_text(encoding="utf-8")
+            text = pathlib.Path(test_util.SOURCE, f"scenarios/mutants/{bug}.toml").read_text(encoding="utf-8")
             scenario = self.write("bug.toml", re.sub(r"(?m)^(expect.)?violation *=.*", "", text))
             circumstances[bug] = self.sweep_json(scenario, "--seeds", "1..1")[1]["kinds"][0]["circumstance"]
         self.assertRegex(circumstances["pb_reads_wait_for_dead"], "^primary.backup.*only reads fail")
@@ -332,20 +332,20 @@ class Claims(Triage):
             self.assertNotIn("safety/lost-ack", [one["id"] for one in violations])
 
     def test_a_rule_of_our_database_is_not_blamed_for_a_program(self):
-        done = house.wringer("explain", DATA + "refuses-writes-for-a-while.toml", "--cause-runs", "0")
+        done = test_util.wringer("explain", DATA + "refuses-writes-for-a-while.toml", "--cause-runs", "0")
         self.assertIn("result: failed: read-only mode", done.stdout)
         self.assertNotIn("disk.capacity", done.stdout)
 
     def test_a_failure_that_any_crash_causes_is_not_called_a_narrow_window(self):
         crash = 'faults.timeline = [{ at = "500ms", do = "crash", node = "n1", for = "1ms" }]'
         scenario = self.shell("[ -e second ] && echo WRINGER always false one start; touch second; exec sleep 99", crash)
-        said = " ".join(house.wringer("explain", scenario, "--seed", "1").stdout.split())
+        said = " ".join(test_util.wringer("explain", scenario, "--seed", "1").stdout.split())
         self.assertIn("It also occurs if the last crash happens 30 ms earlier or later.", said)
 
 
 class Properties(Triage):
     def test_rules_of_our_database_have_counts_and_coverage(self):
-        summary = self.sweep_json(self.tiny, *house.MUTANT, "--seeds", "1..6")[1]
+        summary = self.sweep_json(self.tiny, *test_util.MUTANT, "--seeds", "1..6")[1]
         rows = summary["properties"]
         self.assertEqual((rows[0]["name"], rows[0]["failed"]), ("safety/promise", summary["failed"]))
         for row in rows:
@@ -380,17 +380,17 @@ class Properties(Triage):
             self.assertNotRegex(text, "(?m)^ untested .*" + rule)
 
     def test_a_pass_names_the_violation_that_the_design_allows(self):
-        done = house.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-expect", "--no-keep")
+        done = test_util.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-expect", "--no-keep")
         names = re.search(r"(?m)^PASS +allowed violations: (safety/[\w-]+), (safety/[\w-]+)", done.stdout).groups()
         self.assertIn("safety/lost-ack", names)
         for name in names:  # they can be copied into the scenario
-            done = house.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-keep", "--set", f"expect.violation={name}")
+            done = test_util.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-keep", "--set", f"expect.violation={name}")
             self.assertIn(f"EXPECTED VIOLATION   {name}", done.stdout)
 
     def test_a_pass_names_the_main_checks_that_it_omits(self):
         scenario = self.write("calm.toml", 'name = "calm"\nseed = 1\nrun.length = "1s"\nreplication.model = "raft"\n')
-        self.assertNotIn("not guaranteed", house.wringer("run", scenario, "--no-keep").stdout)
-        done = house.wringer("run", scenario, "--no-keep", "--set", "expect.consistency=none")
+        self.assertNotIn("not guaranteed", test_util.wringer("run", scenario, "--no-keep").stdout)
+        done = test_util.wringer("run", scenario, "--no-keep", "--set", "expect.consistency=none")
         self.assertRegex(done.stdout, "· linearizability, durability +not guaranteed")
 
     def test_a_violation_that_did_not_appear_was_not_detected(self):
@@ -414,17 +414,17 @@ class Properties(Triage):
                          r"(?m)^\| new .*SIGSEGV after printing: \\<b> \| .*\|$")
 
     def test_they_do_not_depend_on_the_number_of_workers(self):
-        one, two = (self.sweep_json(self.tiny, *house.MUTANT, "--seeds", "1..8", "-j", jobs)[1] for jobs in "12")
+        one, two = (self.sweep_json(self.tiny, *test_util.MUTANT, "--seeds", "1..8", "-j", jobs)[1] for jobs in "12")
         self.assertEqual(one["properties"], two["properties"])
         self.assertEqual(one["coverage_over_time"], two["coverage_over_time"])
         self.assertEqual(one["kinds"][0]["examples"], two["kinds"][0]["examples"])
 
     def test_the_commands_of_further_examples_repeat_their_failures(self):
-        kind, = self.sweep_json(self.tiny, *house.MUTANT, "--seeds", "1..4")[1]["kinds"]
+        kind, = self.sweep_json(self.tiny, *test_util.MUTANT, "--seeds", "1..4")[1]["kinds"]
         commands = re.findall(r"Another example: .*\n  (.*)", self.found("KIND.txt").read_text(encoding="utf-8"))
         self.assertEqual(len(commands), len(kind["examples"]) - 1)
         for command in commands:
-            done = house.wringer(*shlex.split(command)[1:])
+            done = test_util.wringer(*shlex.split(command)[1:])
             self.assertIn("FAIL   " + kind["violation"], done.stdout)
 
     def test_each_assertion_has_its_counts_and_examples(self):
@@ -440,7 +440,7 @@ class Properties(Triage):
                                ("sometimes: never", ("failing", 0, 0, 8))):
             self.assertEqual(tuple(rows[name][key] for key in ("status", "passed", "failed", "untested")), expected)
         seed = rows["always: tails"]["failing_example"]["seed"]
-        self.assertEqual(house.wringer("run", scenario, "--seed", seed, "--no-keep").returncode, 1)
+        self.assertEqual(test_util.wringer("run", scenario, "--seed", seed, "--no-keep").returncode, 1)
         self.assertEqual(summary["coverage_over_time"]["failure buckets"], [int(seed, 16)])
         page = pathlib.Path(self.latest("report.html")).read_text(encoding="utf-8")
         for words in "always: tails", "requires that a node halts only after a disk fault", "Coverage over time", 'class="curve"':
@@ -450,9 +450,9 @@ class Properties(Triage):
 
 class Reports(Triage):
     def test_all_outputs_have_the_observations(self):
-        done = house.wringer("run", TORN, "--out", self.results)
+        done = test_util.wringer("run", TORN, "--out", self.results)
         self.assertEqual(done.returncode, 1, done.stderr)
-        outputs = [done.stdout, house.wringer("explain", TORN).stdout,
+        outputs = [done.stdout, test_util.wringer("explain", TORN).stdout,
                    *(self.found(name).read_text(encoding="utf-8") for name in ("report.html", "bug-report.md"))]
         for output in outputs:
             for words in ("the next syscall was rename sum.tmp", "rename to data", "ERROR: checksum mismatch",
@@ -471,18 +471,18 @@ class Reports(Triage):
         self.assertRegex(report, r"(?s)The last request in flight: client 1 calls get.*GET")
 
     def test_garbage_is_shown_with_its_bytes_and_the_option_that_causes_it(self):
-        output = house.wringer("run", PLANTED, "--set", "options.bug.value=garbles", "--out", self.results).stdout
+        output = test_util.wringer("run", PLANTED, "--set", "options.bug.value=garbles", "--out", self.results).stdout
         for words in "bug=garbles", "-> garbage", r"\xfe", "Prevented by --set options.bug.value=none":
             self.assertIn(words, output)
 
     def test_lines_of_a_usual_recovery_are_not_new(self):
-        told = json.loads(house.wringer("explain", TORN, "--json").stdout)
+        told = json.loads(test_util.wringer("explain", TORN, "--json").stdout)
         new, = [one["lines"] for one in told["observations"] if "do not appear in similar passing runs" in one["title"]]
         self.assertEqual(len(new), 1, new)
         self.assertIn("checksum mismatch", new[0])
 
     def test_a_lost_write_names_the_dropped_data_and_its_bug_report_replays(self):
-        done = house.wringer("run", REDIS, "--no-expect",
+        done = test_util.wringer("run", REDIS, "--no-expect",
                              "--cause-runs", "2", "--out", self.results)
         self.assertIn("FAIL   safety/lost-ack: acknowledged write lost", done.stdout)
         report = self.found("bug-report.md").read_text(encoding="utf-8")
@@ -494,7 +494,7 @@ class Reports(Triage):
         self.assertRegex(report, r"c\d+  to n1: .*SET")
         scenario = self.write("pasted.toml", re.search(r"(?s)```toml\n(.*)\n```", report)[1])
         digest = re.search(r"digest (\w+ \w+)", report)[1]
-        self.assertIn(digest, house.wringer("run", scenario, "--no-keep").stdout)
+        self.assertIn(digest, test_util.wringer("run", scenario, "--no-keep").stdout)
 
     def test_a_lost_value_is_found_in_the_files(self):
         found = self.observations(SILENT, "--set", "options.bug.value=rename-unsynced", "--cause-runs", "0")
@@ -511,7 +511,7 @@ class Reports(Triage):
         def report(bug, first, second):
             faults = (f'faults.timeline=[{{ at = "400ms", node = "n1", for = "10ms", {first} }},'
                       f' {{ at = "1500ms", node = "n1", for = "10ms", {second} }}]')
-            house.wringer("run", SILENT, "--set", "options.bug.value=" + bug, "--set", faults, "--set", MANY_KEYS,
+            test_util.wringer("run", SILENT, "--set", "options.bug.value=" + bug, "--set", faults, "--set", MANY_KEYS,
                           "--out", self.results)
             return self.found("bug-report.md").read_text(encoding="utf-8")
         power = 'do = "power-loss", keep = "0%"'
@@ -591,7 +591,7 @@ class Reports(Triage):
             self.assertRegex("".join(lines for title, lines in found.items() if "last Raft messages" in title), shown)
 
     def test_traces_of_file_calls_and_packets_do_not_change_the_digest(self):
-        plain, traced = (house.wringer("run", TORN, "--no-keep", *words).stdout
+        plain, traced = (test_util.wringer("run", TORN, "--no-keep", *words).stdout
                          for words in ([], ["--log", "disk,network"]))
         self.assertRegex(traced, r"disk\.call +rename to data")
         self.assertRegex(traced, r'msg\.data +to n1: {"op"')
@@ -604,7 +604,7 @@ class Reports(Triage):
         self.assertRegex(report, r"(?s)\n````text\n.*n1  ```\n.*\n````\n")
 
     def test_a_bug_report_of_our_database_has_the_wrong_step(self):
-        report = self.bug_report(self.tiny, *house.MUTANT, "--seed", "1")
+        report = self.bug_report(self.tiny, *test_util.MUTANT, "--seed", "1")
         self.assertIn("## Expected result\n\nA node acknowledges only durable data.", report)
         self.assertRegex(report, r"\d\. At [\d.]+ s: n\d acknowledged")
         self.assertIn("wringer replay capsule.toml", report)
@@ -623,11 +623,11 @@ class Reports(Triage):
     def test_an_aimed_run_shrinks_to_its_strike(self):
         noise = '{ id = "noise", at = "10ms", do = "slow-cpu", node = "n1", factor = 2, for = "20ms" }, {'
         faults = (STRIKE % "b.tmp").replace("[{", "[" + noise).replace('"b.tmp"', '"b.tmp", after = "20ms"')
-        done = house.wringer("shrink", self.shell(PAIRS, faults), "--seed", "1", "-o", self.path("small.toml"))
+        done = test_util.wringer("shrink", self.shell(PAIRS, faults), "--seed", "1", "-o", self.path("small.toml"))
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn("a later syscall: renameat2 b.tmp", done.stdout)
         self.assertNotRegex(pathlib.Path(self.path("small.toml")).read_text(encoding="utf-8"), '"noise"|after =')
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 import cases_test
-import house
+import test_util
 
 MISSING_PROGRAM = """format = 1
 system = "programs"
@@ -22,7 +22,7 @@ ready = { port = 80 }
 
 
 def data(name):
-    return pathlib.Path(house.SOURCE, "tests/testdata", name)
+    return pathlib.Path(test_util.SOURCE, "tests/testdata", name)
 
 
 class Cases(unittest.TestCase):
@@ -34,7 +34,7 @@ class Cases(unittest.TestCase):
                 cases_test.Cases.judge(self, path)
 
 
-class DiskFaults(house.InScratch):
+class DiskFaults(test_util.InScratch):
     """A disk fault waives only the halt of the process that it has hit. No client notices whether n2 is up."""
     SCENARIO = """system = "programs"
 name = "halts"
@@ -67,7 +67,7 @@ work() { echo ready; while dd if=/dev/zero of=log count=16 oflag=append conv=fsy
     }
 
     def check(self, code, fault, script):
-        done = house.wringer("run", self.write("s.toml", self.SCENARIO % (fault, script)), "--no-keep",
+        done = test_util.wringer("run", self.write("s.toml", self.SCENARIO % (fault, script)), "--no-keep",
                              "--cause-runs", "0", "--log", "node")
         output = done.stdout + done.stderr
         self.assertEqual(done.returncode, code, output)
@@ -87,7 +87,7 @@ work() { echo ready; while dd if=/dev/zero of=log count=16 oflag=append conv=fsy
 
     def test_a_restart_policy_outlasts_a_read_only_file_system(self):
         text = self.SCENARIO % ('do = "io-error", on = ["journal"], for = "200ms"', "work; exit 1") + 'restart = "always"'
-        done = house.wringer("run", self.write("s.toml", text), "--no-keep", "--log", "node")
+        done = test_util.wringer("run", self.write("s.toml", text), "--no-keep", "--log", "node")
         self.assertEqual(done.returncode, 0, done.stdout)
         self.assertRegex(done.stdout, r"(?m)^0\.7\d+ n2 .* ready")
         self.assertNotIn("halted", done.stdout)
@@ -100,12 +100,12 @@ class Sweeps(unittest.TestCase):
         self.scratch = directory.name
 
     def sweep(self, *words):
-        done = house.wringer("sweep", *map(str, words), cwd=self.scratch)
+        done = test_util.wringer("sweep", *map(str, words), cwd=self.scratch)
         return done.returncode, done.stdout + done.stderr
 
     def test_a_scenario_that_cannot_start_never_enters_a_baseline(self):
         os.mkdir(f"{self.scratch}/scenarios")
-        house.wringer("init", "-o", "scenarios/first.toml", cwd=self.scratch)
+        test_util.wringer("init", "-o", "scenarios/first.toml", cwd=self.scratch)
         pathlib.Path(self.scratch, "scenarios/mine.toml").write_text(MISSING_PROGRAM, encoding="utf-8")
         for flags in ("--out", "old"), ("--baseline", "old/latest"):
             code, output = self.sweep("scenarios", "--seeds", "1..2", *flags)
@@ -119,11 +119,11 @@ class Sweeps(unittest.TestCase):
 
     def test_the_only_copy_is_not_wiped(self):
         for seed in range(1, 31):
-            drawn = house.wringer("scenario", "dump", data("sweeps/beyond-wipes-the-only-disk.toml"),
+            drawn = test_util.wringer("scenario", "dump", data("sweeps/beyond-wipes-the-only-disk.toml"),
                                   "--swarm", "--beyond", "--seed", str(seed))
             self.assertEqual(drawn.returncode, 0, drawn.stderr)
             self.assertNotIn('"wipe"', drawn.stdout)
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -14,9 +14,9 @@ import sys
 import unittest
 import xml.etree.ElementTree
 
-import house
+import test_util
 import workflow_file
-from house import InScratch, wringer
+from test_util import InScratch, wringer
 
 PATH = ".github/workflows/wringer.yml"
 TOOL = "scripts/wringer"
@@ -27,7 +27,7 @@ CONTEXTS = {"github.ref", "github.event_name", "github.workspace", "github.sha",
 
 
 def read(name):
-    with open(os.path.join(house.SOURCE, name), encoding="utf-8") as file:
+    with open(os.path.join(test_util.SOURCE, name), encoding="utf-8") as file:
         return file.read()
 
 
@@ -93,7 +93,7 @@ class Asks(unittest.TestCase):
         self.assertGreaterEqual(len(calls), 3)
         for name, words in calls:
             with self.subTest(name):
-                path = os.path.join(house.SOURCE, words[0])
+                path = os.path.join(test_util.SOURCE, words[0])
                 self.assertTrue(os.access(path, os.X_OK), words[0])
 
     def test_every_command_and_flag_of_wringer_is_known(self):
@@ -124,7 +124,7 @@ class Asks(unittest.TestCase):
     def test_what_a_sweep_is_given_is_there(self):
         [words] = [w for n, w in calls_of_ours() if n == "Sweep" and w[0] == TOOL]
         for path in (w for w in words[2:] if w.endswith("/")):
-            self.assertTrue(os.path.isdir(os.path.join(house.SOURCE, path)))
+            self.assertTrue(os.path.isdir(os.path.join(test_util.SOURCE, path)))
 
     def test_durations_are_durations(self):
         text = step("Sweep")["env"]["DURATION"]
@@ -174,9 +174,9 @@ class Steps(InScratch):
             tool = os.path.join(self.checkout, name)
             with open(tool, "w", encoding="utf-8") as file:
                 file.write(f'#!/bin/sh\necho {name} >> called\n'
-                           f'exec {shlex.quote(house.WRINGER)} "$@"\n')
+                           f'exec {shlex.quote(test_util.WRINGER)} "$@"\n')
             os.chmod(tool, 0o755)
-        self.scenario(house.TINY)
+        self.scenario(test_util.TINY)
         self.sh("git init -q . && git add . && git -c user.name=a "
                 "-c user.email=a@b commit -q -m one")
 
@@ -186,7 +186,7 @@ class Steps(InScratch):
             file.write(text)
 
     def sh(self, script, event="pull_request"):
-        env = house.environment({"DURATION": "2s", "EVENT": event,
+        env = test_util.environment({"DURATION": "2s", "EVENT": event,
                                  "GIT_CONFIG_GLOBAL": self.path("gitconfig"),
                                  "GITHUB_WORKSPACE": self.checkout})
         return subprocess.run(["sh", "-e", "-c", script], cwd=self.checkout,
@@ -218,7 +218,7 @@ class Steps(InScratch):
                       self.run_step("Sweep").stdout)
 
     def test_a_finding_is_red_annotated_and_kept_and_then_no_news(self):
-        self.scenario(house.TINY.replace(
+        self.scenario(test_util.TINY.replace(
             "[run]", 'seed = 7\nmutants = ["wal_ack_before_sync"]\n[run]'))
         done = self.run_step("Sweep")
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
@@ -269,4 +269,4 @@ class Steps(InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)

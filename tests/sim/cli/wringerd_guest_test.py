@@ -6,13 +6,13 @@ import pathlib
 import sys
 import unittest
 
-import house
+import test_util
 
 
-class WringerdAsGuest(house.InScratch):
+class WringerdAsGuest(test_util.InScratch):
     def passes(self, name, *words):
-        build = pathlib.Path(house.WRINGER).resolve().parents[2]
-        done = house.wringer("run", f"tests/sim/systems/programs/{name}.toml", "--set", f"variant={build}",
+        build = pathlib.Path(test_util.WRINGER).resolve().parents[2]
+        done = test_util.wringer("run", f"tests/sim/systems/programs/{name}.toml", "--set", f"variant={build}",
                              "--out", self.results, *words)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
@@ -28,4 +28,4 @@ class WringerdAsGuest(house.InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=house.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv))

@@ -1,6 +1,6 @@
 wringer_test(
   sim_crashcheck_parts_test
-  SOURCES cure_test.cc program_test.cc storage_check_test.cc verifier_test.cc
+  SOURCES suggested_fix_test.cc program_test.cc storage_check_test.cc verifier_test.cc
   DEPS sim_crashcheck sim_program_verdict engine_storage LABEL sim)
 
 # Our own server, tested like any other program: a power loss at every moment of

@@ -8,7 +8,7 @@
 #include "engine/base/random.h"
 #include "sim/crashcheck/program/crash_search.h"
 #include "sim/crashcheck/program/replay.h"
-#include "sim/crashcheck/verdict/cure.h"
+#include "sim/crashcheck/verdict/suggested_fix.h"
 #include "sim/world/disk/crash_states.h"
 #include "tests/sim/crashcheck/found_states.h"
 
@@ -211,7 +211,7 @@ TEST(ProgramStates, TheMissingSyncIsFoundAndHelps) {
   SmallestLoss loss;
   loss.lost = {script.recording().operations.size() - 2};
   loss.operation = script.recording().operations.size();
-  const Cure cure = DeriveCure(script.recording(), loss);
+  const SuggestedFix cure = SuggestFix(script.recording(), loss);
   EXPECT_EQ(cure.sync,
             "sync the directory $WRINGER_DIR after the rename of new to state, "
             "before the acknowledgement");

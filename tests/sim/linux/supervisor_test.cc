@@ -13,8 +13,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "sim/linux/calls/calls.h"
 #include "sim/linux/host/memory_map.h"
+#include "sim/linux/syscalls/calls.h"
 #include "sim/linux/tracer/host_io.h"
 #include "tests/sim/linux/guest_cluster.h"
 #include "tests/source_path.h"

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "sim/explain/slow_spells.h"
+#include "sim/explain/slow_periods.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/verdict/lost_writes.h"
@@ -74,8 +74,8 @@ class ServiceLevelTest : public testing::Test {
   // The reason for the outage.
   std::string Why() {
     Seal();
-    const std::vector<SlowSpell> spells =
-        SlowSpells(scenario_, result_, Streams(result_));
+    const std::vector<SlowPeriod> spells =
+        SlowPeriods(scenario_, result_, Streams(result_));
     return spells.size() == 1 ? spells[0].why : "";
   }
   // The id of the violation that fails the run; empty if it passes.
@@ -195,8 +195,8 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheElectionBehindIt) {
   Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kFollower);
   Leads("n2", 9900 * kMillisecond, 2);
   Seal();
-  const std::vector<SlowSpell> spells =
-      SlowSpells(scenario_, result_, Streams(result_));
+  const std::vector<SlowPeriod> spells =
+      SlowPeriods(scenario_, result_, Streams(result_));
   ASSERT_EQ(spells.size(), 1u);
   EXPECT_EQ(spells[0].time.from_ns, 8 * kSecond);
   EXPECT_EQ(spells[0].time.to_ns, 10 * kSecond);
@@ -364,8 +364,8 @@ TEST_F(ServiceLevelTest, FailedCallsAndOneLongCallAreNotEvenService) {
     s_[s_.Put("y", t, t + 2)].outcome = reports::Outcome::kFail;
   }
   Seal();
-  const std::vector<SlowSpell> spells =
-      SlowSpells(scenario_, result_, Streams(result_));
+  const std::vector<SlowPeriod> spells =
+      SlowPeriods(scenario_, result_, Streams(result_));
   ASSERT_EQ(spells.size(), 2u);
   EXPECT_EQ(spells[0].what, "a client waited 2.5 s");
   EXPECT_EQ(spells[1].what, "10 of 210 calls failed or got no response");
@@ -382,8 +382,8 @@ TEST_F(ServiceLevelTest, NeighboursAreOneSpellAndTheRestIsCounted) {
   }
   Seal();
   std::size_t left_out = 0;
-  const std::vector<SlowSpell> spells =
-      SlowSpells(scenario_, result_, Streams(result_), &left_out);
+  const std::vector<SlowPeriod> spells =
+      SlowPeriods(scenario_, result_, Streams(result_), &left_out);
   ASSERT_EQ(spells.size(), 8u);
   EXPECT_EQ(spells[0].time.length(), 600 * kMillisecond);
   EXPECT_EQ(left_out, 4u);
@@ -402,8 +402,8 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByABusyDisk) {
   result_.curves.nodes[0].disk_queue[8] = 50'000;
   result_.curves.nodes[0].disk_queue[9] = 30'000;
   Seal();
-  const std::vector<SlowSpell> spells =
-      SlowSpells(scenario_, result_, Streams(result_));
+  const std::vector<SlowPeriod> spells =
+      SlowPeriods(scenario_, result_, Streams(result_));
   ASSERT_EQ(spells.size(), 1u);
   EXPECT_EQ(spells[0].why,
             "the disk of n1 was busy: up to 50 requests were queued");
@@ -413,8 +413,8 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByADiskWithOneBusyUser) {
   Leads("n1", 0, 1);
   result_.curves.nodes[0].disk_queue.assign(20, 1'000);
   Seal();
-  const std::vector<SlowSpell> spells =
-      SlowSpells(scenario_, result_, Streams(result_));
+  const std::vector<SlowPeriod> spells =
+      SlowPeriods(scenario_, result_, Streams(result_));
   ASSERT_EQ(spells.size(), 1u);
   EXPECT_EQ(spells[0].why, "the disk of n1 was busy");
 }

@@ -96,8 +96,8 @@ Cluster::Cluster(const Scenario& scenario, const ClusterOptions& options,
       network_(world, NetworkOptionsOf(scenario, ExtraClients(scenario))),
       groups_(GroupsOf(scenario)),
       all_groups_(groups_),
-      born_(options.shards ? *options.shards : TableOf(scenario)),
-      directory_(world, born_),
+      initial_shards_(options.shards ? *options.shards : TableOf(scenario)),
+      directory_(world, initial_shards_),
       replicas_(ReplicasOf(scenario)),
       config_nodes_(ConfigNodesOf(scenario)),
       source_(scenario.workload, world->seed(),
@@ -186,7 +186,8 @@ void Cluster::WatchGroups() {
 }
 
 void Cluster::WatchPurges() {
-  purges_ = std::make_unique<PurgeLedger>(born_.placement(), Witness());
+  purges_ =
+      std::make_unique<PurgeLedger>(initial_shards_.placement(), Witness());
   for (const client::GroupNodes& group : groups_) {
     AddObserver(purges_->ObserverOf(group.group), group.group);
   }
@@ -236,7 +237,7 @@ node::NodeOptions Cluster::OptionsOf(NodeId id) const {
     if (group.group == kClusterGroup) {
       options.shards = ManagerOptions();
     } else if (sharded()) {
-      replicas.back().born_with = KeysOf(born_, group.group);
+      replicas.back().born_with = KeysOf(initial_shards_, group.group);
     }
   }
   return options;
@@ -319,7 +320,7 @@ absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
   network_.SetTrace(id, trace_->ForNode(id));
   SetClocks(scenario_.clocks, &node->runtime());
   node->node_disk().on_losses = [this, id](const DiskLosses& losses) {
-    TellLosses(id, losses);
+    NotifyDataLoss(id, losses);
   };
   node->node_disk().on_error = [this, id](bool read) {
     TellOracles(id, [=](Oracle* oracle) { oracle->OnDiskError(id, read); });
@@ -398,7 +399,7 @@ SimClientOptions Cluster::ClientOptions(std::uint32_t number) const {
   if (sharded()) {
     options.groups = groups_;
     options.directory = all_groups_.back().nodes;
-    options.born = born_;
+    options.initial_shards = initial_shards_;
     options.look_every = LookEvery(scenario_);
   }
   if (spec.operations) {
@@ -430,7 +431,7 @@ client::ShardedOptions Cluster::PatientClient() const {
   return {.client = client,
           .groups = groups_,
           .directory = all_groups_.back().nodes,
-          .born = born_,
+          .initial_shards = initial_shards_,
           .next_op = nullptr,
           .look_every = LookEvery(scenario_)};
 }
@@ -442,9 +443,9 @@ void Cluster::BuildShardOperator() {
   client::ClientOptions patient = PatientClient().client;
   patient.group = kClusterGroup;
   patient.nodes = all_groups_.back().nodes;
-  operator_ =
-      std::make_unique<ShardOperator>(world_, &network_, trace_->ForNode(id),
-                                      id, patient, born_, LookEvery(scenario_));
+  operator_ = std::make_unique<ShardOperator>(
+      world_, &network_, trace_->ForNode(id), id, patient, initial_shards_,
+      LookEvery(scenario_));
   network_.SetTrace(id, trace_->ForNode(id));
 }
 
@@ -507,7 +508,7 @@ SimClient& Cluster::NewProbeClient(std::uint32_t attempt, bool strong,
   SimClientOptions options = ScriptOptions();
   if (!strong) options.read_level = ReadLevelOf(scenario_);
   // Each probe is a new client, and has no time to learn of earlier moves.
-  if (sharded()) options.born = table();
+  if (sharded()) options.initial_shards = table();
   client::ClientOptions& client = options.client;
   client.home = replicas_[attempt % replicas_.size()];
   // Every probe guesses the leader at the same place of its list. Without the

@@ -266,7 +266,7 @@ class Cluster final : public FaultTarget,
   // a scrub did the read.
   void OnDamagedRead(const SimNode& process, Slice path) const;
   // Tells the oracles that the node's disk has lost or damaged stored bytes.
-  void TellLosses(NodeId node, const DiskLosses& losses);
+  void NotifyDataLoss(NodeId node, const DiskLosses& losses);
   void Boot(SimNode* process);
   void WatchPurges();
   // Blocks the calling fiber while a fault holds the call.
@@ -325,7 +325,7 @@ class Cluster final : public FaultTarget,
   const std::vector<client::GroupNodes> groups_;
   std::vector<client::GroupNodes> all_groups_;  // with their first members
   std::vector<client::GroupNodes> places_;      // see all_groups()
-  const shard::Table born_;                     // the initial table
+  const shard::Table initial_shards_;           // the initial table
   DirectoryMirror directory_;
   std::vector<NodeId> replicas_;
   std::vector<NodeId> config_nodes_;

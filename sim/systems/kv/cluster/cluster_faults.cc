@@ -120,7 +120,7 @@ DeathReport Cluster::Kill(NodeId node, Death death,
     const Incarnation incarnation = process->runtime().incarnation();
     TellGroups(node, [&](GroupWatch* watch) { ShowState(process, watch); });
     report = process->Kill(death, choice);
-    process->node_disk().TellLosses();
+    process->node_disk().NotifyDataLoss();
     const DeathNotice notice{.node = node,
                              .incarnation = incarnation,
                              .power_lost = death != Death::kProcess,
@@ -198,7 +198,7 @@ void Cluster::OnDamagedRead(const SimNode& process, Slice path) const {
   }
 }
 
-void Cluster::TellLosses(NodeId node, const DiskLosses& losses) {
+void Cluster::NotifyDataLoss(NodeId node, const DiskLosses& losses) {
   if (losses.places > 0) TellDamage(node);
   // With losses in several places, the node may have lost both a record and the
   // later record that would reveal this loss. Report the damage a second time,

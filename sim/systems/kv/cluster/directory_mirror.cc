@@ -84,7 +84,8 @@ void DirectoryMirror::OnEntriesLost(Term term) {
 }
 
 void DirectoryMirror::Publish() {
-  shard::DirectoryRead read(shard::Directory(born_), &born_);
+  shard::DirectoryRead read(shard::Directory(initial_shards_),
+                            &initial_shards_);
   for (absl::StatusOr<bool> all = false; !*all;) {
     all = read.OnAnswer(Answer(read.request()));
     WR_CHECK(all.ok());

@@ -27,8 +27,11 @@ class DirectoryMirror final : public Oracle {
   // Called after each change.
   using Hook = std::function<void(const shard::Directory&)>;
 
-  DirectoryMirror(const World* world, const shard::Table& born)
-      : world_(world), born_(born), directory_(born), tables_{{0, born}} {}
+  DirectoryMirror(const World* world, const shard::Table& initial_shards)
+      : world_(world),
+        initial_shards_(initial_shards),
+        directory_(initial_shards),
+        tables_{{0, initial_shards}} {}
 
   void set_on_change(Hook hook) { on_change_ = std::move(hook); }
   const shard::Directory& directory() const { return directory_; }
@@ -74,7 +77,7 @@ class DirectoryMirror final : public Oracle {
 
   const World* const world_;
   Hook on_change_;
-  const shard::Table born_;
+  const shard::Table initial_shards_;
   shard::Directory directory_;
   // Uses world time, because the scenario clock starts later.
   std::vector<DatedTable> tables_;

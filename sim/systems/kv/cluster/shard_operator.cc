@@ -19,7 +19,7 @@ constexpr Nanos kPause = 100 * kMillisecond;
 ShardOperator::ShardOperator(World* world, SimNetwork* network,
                              env::Trace* trace, NodeId id,
                              const client::ClientOptions& options,
-                             shard::Table born, Nanos look_every)
+                             shard::Table initial_shards, Nanos look_every)
     : runtime_(world, id), last_op_(kFirstOp), look_every_(look_every) {
   runtime_.Boot();
   bus_ = std::make_unique<SimBus>(network, &runtime_);
@@ -32,7 +32,8 @@ ShardOperator::ShardOperator(World* world, SimNetwork* network,
                   .trace = trace,
                   .random_seed = world->seed()};
   directory_ = std::make_unique<client::DirectoryClient>(
-      options, std::move(born), [this] { return OpId{++last_op_}; }, &env_);
+      options, std::move(initial_shards), [this] { return OpId{++last_op_}; },
+      &env_);
 }
 
 ShardOperator::~ShardOperator() {

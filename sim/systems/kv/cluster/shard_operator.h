@@ -27,8 +27,8 @@ class ShardOperator final : private env::TimerTarget {
   // operator re-reads that group's members at this interval. Pointers must
   // outlive the operator.
   ShardOperator(World* world, SimNetwork* network, env::Trace* trace, NodeId id,
-                const client::ClientOptions& options, shard::Table born,
-                Nanos look_every);
+                const client::ClientOptions& options,
+                shard::Table initial_shards, Nanos look_every);
   ~ShardOperator() override;
   ShardOperator(const ShardOperator&) = delete;
   ShardOperator& operator=(const ShardOperator&) = delete;

@@ -44,7 +44,7 @@ void SimNode::StartProcess(env::Env* env) {
   const Incarnation boot = runtime().incarnation();
   node::NodeOptions options = options_();
   for (replica::ReplicaOptions& one : options.replicas) {
-    one.replication.bootstrap = !born_.contains(one.group);
+    one.replication.bootstrap = !initial_shards_.contains(one.group);
   }
   for (auto* const replicas : {&options.replicas, &options.spares}) {
     for (replica::ReplicaOptions& one : *replicas) {
@@ -98,7 +98,8 @@ bool SimNode::halted() const {
 
 void SimNode::NoteLosses(const replica::Replica& replica, DeathReport* report) {
   const replica::ReplicaView view = replica.Inspect();
-  if (view.durable != log_store::DurableMark{}) born_.insert(replica.group());
+  if (view.durable != log_store::DurableMark{})
+    initial_shards_.insert(replica.group());
   if (view.log_last.index > view.durable.log.index) {
     report->log_entries_lost += view.log_last.index - view.durable.log.index;
   }

@@ -79,7 +79,7 @@ class SimNode {
   // stored something.
   bool KeepsReplica(GroupId group) const {
     return up() ? Find(group) != nullptr
-                : born_.contains(group) && !HasLeft(group);
+                : initial_shards_.contains(group) && !HasLeft(group);
   }
   // True if the node left the group, deleted its replica, and has not created a
   // new replica.
@@ -90,10 +90,10 @@ class SimNode {
   // then starts as if it had lost its data, and does not bootstrap the group.
   void NoteLeft(GroupId group) {
     left_.insert(group);
-    born_.insert(group);
+    initial_shards_.insert(group);
   }
   // From now on, an empty disk means that the replica has lost its data.
-  void NoteBorn(GroupId group) { born_.insert(group); }
+  void NoteBorn(GroupId group) { initial_shards_.insert(group); }
 
   // Lets the replicas purge tombstones after `time`, now and after each boot.
   // Until then they keep them, because the checks identify a deletion by the
@@ -131,7 +131,7 @@ class SimNode {
   }
   void StartProcess(env::Env* env);
   // Adds the number of the replica's unsynced log entries to `report`. Also
-  // adds its group to `born_` if the replica has durable state.
+  // adds its group to `initial_shards_` if the replica has durable state.
   void NoteLosses(const replica::Replica& replica, DeathReport* report);
 
   const std::function<replica::ReplicaObserver*(GroupId)> observer_of_;
@@ -140,7 +140,7 @@ class SimNode {
   // Groups whose replica has stored or promised something. A replica that dies
   // before that restarts as a new replica, because its empty disk does not mean
   // that data was lost.
-  std::set<GroupId> born_;
+  std::set<GroupId> initial_shards_;
   std::set<GroupId> left_;
   std::optional<Nanos> keep_tombstones_;  // unset: as the options say
 

@@ -80,8 +80,8 @@ Waived Waive(Waiver waiver, const Parts&... parts) {
 inline bool WritesWaitForAll(const Scenario& s) {
   return s.workload.levels.write.kind == WriteLevelSpec::Kind::kAll;
 }
-// For Design::WhyOneStops. Returns a mistake if the workload's write level
-// waits for every replica, and ok() otherwise.
+// For Design::SinglePointOfFailure. Returns a mistake if the workload's write
+// level waits for every replica, and ok() otherwise.
 InputError WhyWritesNeedAll(const Scenario& s);
 
 }  // namespace wringer::sim

@@ -18,10 +18,10 @@
 #include <vector>
 
 #include "engine/settings/units.h"
+#include "sim/scenario/rules/rules.h"
 #include "sim/scenario/scenario.h"
 #include "sim/systems/kv/design/expectation.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
-#include "sim/verdict/rules/rules.h"
 
 namespace wringer::replication {
 struct ReplicationOptions;
@@ -117,7 +117,8 @@ class Design {
   // `reads`) or writes, and which setting avoids this. Example: "strong reads
   // ask every backup in sync". Returns ok() if the other replicas can serve
   // them.
-  virtual InputError WhyOneStops(const Scenario& /*s*/, bool /*reads*/) const {
+  virtual InputError SinglePointOfFailure(const Scenario& /*s*/,
+                                          bool /*reads*/) const {
     return {};
   }
   // Validates an operator's command, which is a fault of the kind

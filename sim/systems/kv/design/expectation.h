@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/scenario/rules/guarantees.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
-#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 

@@ -477,7 +477,7 @@ class PrimaryBackup final : public Design {
     return WantsLeases(s) ? CheckLeaseReads(s) : CheckReadsOfALog(s);
   }
 
-  InputError WhyOneStops(const Scenario& s, bool reads) const override;
+  InputError SinglePointOfFailure(const Scenario& s, bool reads) const override;
 
   void CheckCommand(const Scenario& s, const FaultSpec& command,
                     const std::string& path,
@@ -615,7 +615,8 @@ class PrimaryBackup final : public Design {
   }
 };
 
-InputError PrimaryBackup::WhyOneStops(const Scenario& s, bool reads) const {
+InputError PrimaryBackup::SinglePointOfFailure(const Scenario& s,
+                                               bool reads) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);
   const bool shrinks = pb.degrade == DegradeRule::kShrink && TakesEpochs(pb);
   if (s.cluster.nodes == 1 || shrinks) return {};

@@ -258,7 +258,8 @@ class Quorum final : public Design {
 
   InputError NeedsEveryNode(const Scenario&) const override { return {}; }
 
-  InputError WhyOneStops(const Scenario& s, bool reads) const override {
+  InputError SinglePointOfFailure(const Scenario& s,
+                                  bool reads) const override {
     const QuorumOptions& q = Kv(s).replication.quorum;
     if (!reads && CopiesOfAWrite(s) < q.n && q.r >= q.n &&
         GuaranteesOfCopies(s).WritesReadFirst()) {

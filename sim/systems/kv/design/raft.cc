@@ -185,7 +185,8 @@ class Raft final : public Design {
     return {Kv(s).replication.raft.election.high, "replication.raft.election"};
   }
 
-  InputError WhyOneStops(const Scenario& s, bool reads) const override {
+  InputError SinglePointOfFailure(const Scenario& s,
+                                  bool reads) const override {
     if (VotersOf(s) == 2) {
       return {"with two replicas, a majority requires both",
               "three replicas tolerate one failure"};

@@ -205,9 +205,11 @@ Risk RiskOf(const Scenario& scenario) {
       design.facts().has_leader && design.PatienceOf(scenario).wait == 0;
   risk.one_stops =
       scenario.cluster.nodes > 1 &&
-      (no_failover || !design.WhyOneStops(scenario, /*reads=*/false).ok());
-  risk.one_stops_reads = scenario.cluster.nodes > 1 &&
-                         !design.WhyOneStops(scenario, /*reads=*/true).ok();
+      (no_failover ||
+       !design.SinglePointOfFailure(scenario, /*reads=*/false).ok());
+  risk.one_stops_reads =
+      scenario.cluster.nodes > 1 &&
+      !design.SinglePointOfFailure(scenario, /*reads=*/true).ok();
   return risk;
 }
 

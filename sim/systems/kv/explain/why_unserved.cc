@@ -632,7 +632,8 @@ std::string MissingText(const Scenario& scenario, bool reads,
                         std::size_t members, const Away& away,
                         const Leaders& leaders, const Splits& splits) {
   const bool votes = DesignOf(scenario).facts().votes;
-  const InputError one_stops = DesignOf(scenario).WhyOneStops(scenario, reads);
+  const InputError one_stops =
+      DesignOf(scenario).SinglePointOfFailure(scenario, reads);
   const std::string failover = FailoverText(away, leaders);
   // Primary-backup may wait for a missing backup, but it replaces a missing
   // primary. So do not count the primary.

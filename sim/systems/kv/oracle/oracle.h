@@ -20,9 +20,9 @@
 #include "engine/shard/table.h"
 #include "sim/harness/inside_facts.h"
 #include "sim/harness/run_observer.h"
+#include "sim/scenario/rules/rules.h"
 #include "sim/systems/kv/oracle/oracle_facts.h"
 #include "sim/systems/kv/oracle/promises.h"
-#include "sim/verdict/rules/rules.h"
 #include "sim/world/core/world.h"
 
 namespace wringer::sim {

@@ -29,11 +29,11 @@ std::optional<KeyRange> Common(const KeyRange& a, const KeyRange& b) {
 
 OwnerOracle::OwnerOracle(const shard::Table& table, FindingLog* log)
     : log_(log), table_(table) {
-  std::map<GroupId, std::vector<KeyRange>> born;
+  std::map<GroupId, std::vector<KeyRange>> initial_shards;
   for (const shard::Row& row : table.rows()) {
-    born[row.group].push_back(row.keys);
+    initial_shards[row.group].push_back(row.keys);
   }
-  for (const auto& [group, ranges] : born) {
+  for (const auto& [group, ranges] : initial_shards) {
     groups_[group].owned = shard::Ownership(ranges);
     groups_[group].history.emplace(LogIndex(), groups_[group].owned);
   }

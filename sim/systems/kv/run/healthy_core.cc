@@ -130,9 +130,9 @@ std::set<NodeId> DrawLost(const Scenario& scenario, const Cluster& cluster,
   return lost;
 }
 
-void FailForGood(const Scenario& scenario, const Cluster& cluster,
-                 const std::set<NodeId>& lost, std::uint64_t seed,
-                 FaultDriver* driver) {
+void FailPermanently(const Scenario& scenario, const Cluster& cluster,
+                     const std::set<NodeId>& lost, std::uint64_t seed,
+                     FaultDriver* driver) {
   driver->HealAllBut(lost);
   for (const NodeId node : lost) {
     Fate fate = DrawFate(scenario, node, seed, driver->KeptDown(node));

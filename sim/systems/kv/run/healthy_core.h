@@ -14,10 +14,10 @@
 #include <vector>
 
 #include "engine/base/types.h"
+#include "sim/scenario/rules/rules.h"
 #include "sim/scenario/scenario.h"
 #include "sim/systems/kv/cluster/cluster.h"
 #include "sim/systems/kv/design/cluster_state.h"
-#include "sim/verdict/rules/rules.h"
 #include "sim/world/fault/fault_driver.h"
 
 namespace wringer::sim {
@@ -42,9 +42,9 @@ std::set<NodeId> DrawLost(const Scenario& scenario, const Cluster& cluster,
 // processes, clocks and disks stay active. Most of these nodes get one more
 // fault: they crash, are cut off or paused, or (if the design tolerates that)
 // can only send or only receive. All other faults end.
-void FailForGood(const Scenario& scenario, const Cluster& cluster,
-                 const std::set<NodeId>& lost, std::uint64_t seed,
-                 FaultDriver* driver);
+void FailPermanently(const Scenario& scenario, const Cluster& cluster,
+                     const std::set<NodeId>& lost, std::uint64_t seed,
+                     FaultDriver* driver);
 
 }  // namespace wringer::sim
 

@@ -32,12 +32,12 @@
 namespace wringer::sim {
 namespace {
 
-constexpr Nanos kBootLookEvery = 1 * kMillisecond;
+constexpr Nanos kBootPollInterval = 1 * kMillisecond;
 constexpr Nanos kBootLimit = 1 * kSecond;
 constexpr Nanos kPreloadLimit = 60 * kSecond;
 // How long disk calls may still fail after the faults ended.
 constexpr Nanos kLastFailures = 2 * kSecond;
-constexpr Nanos kLastLookLimit = 30 * kSecond;
+constexpr Nanos kFinalReadsLimit = 30 * kSecond;
 // Capacity reserved for the history; enough for a run of a minute. Unused
 // reserved memory costs nothing, but a growing vector copies its elements.
 constexpr std::size_t kRoomForOperations = 1 << 17;
@@ -157,7 +157,7 @@ class KvDeployment final : public Deployment,
   Nanos LinksFreeAt() const;
   NodeId ReferenceReplica(const std::vector<const SimNode*>& core) const;
   void AskQuery();
-  void LastLook();
+  void RunFinalReads();
   void CollectCopies();
   void CollectOracles();
   void CollectMetrics();
@@ -170,7 +170,7 @@ class KvDeployment final : public Deployment,
   // node would time out.
   void AwaitReady(Nanos deadline) {
     loop_.RunUntil(
-        deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
+        deadline, [this] { return cluster_->Ready(); }, kBootPollInterval);
   }
   // Runs the world until `done` returns true, while a client reads or writes
   // all keys. Gives up after a `period` in which only few operations succeeded.
@@ -353,7 +353,7 @@ Nanos KvDeployment::HealFaults() {
   if (scenario_.run.core == CoreRule::kSmallest) {
     lost = DrawLost(scenario_, *cluster_, core_->damaged(), options_.seed);
   }
-  FailForGood(scenario_, *cluster_, lost, options_.seed, testbed_.driver);
+  FailPermanently(scenario_, *cluster_, lost, options_.seed, testbed_.driver);
   result_.lost.assign(lost.begin(), lost.end());
   core_->GiveUp(std::move(lost));
   last_failures_ = std::max(LastFailures(), LinksFreeAt());
@@ -429,7 +429,7 @@ bool KvDeployment::AwaitAgreement() {
   Backlog backlog;
   for (int i = 0; !over(); ++i) {
     const Backlog now = BacklogOf(*core_, *cluster_);
-    if (i > 0 && !MayGoOn(i, backlog, now)) break;
+    if (i > 0 && !ShouldKeepWaiting(i, backlog, now)) break;
     backlog = now;
     if (!loop_.RunFor(PatienceOf(scenario_), settled)) continue;
     result_.converged_after = timer.took();
@@ -462,7 +462,8 @@ void KvDeployment::AwaitBackgroundWork() {
     if (loop_.RunFor(PatienceOf(scenario_), done)) return;
     const bool worked = WorkDone(*cluster_) != work && periods < kMaxSettles;
     if (over() ||
-        !(worked || MayGoOn(periods, before, BacklogOf(*core_, *cluster_)))) {
+        !(worked ||
+          ShouldKeepWaiting(periods, before, BacklogOf(*core_, *cluster_)))) {
       return;
     }
   }
@@ -534,7 +535,7 @@ NodeId KvDeployment::ReferenceReplica(
 // ---- final reads and probes ----
 
 void KvDeployment::ReadEverything() {
-  asks_query() ? AskQuery() : LastLook();
+  asks_query() ? AskQuery() : RunFinalReads();
   CollectCopies();
 }
 
@@ -547,14 +548,14 @@ void KvDeployment::AskQuery() {
                Kv(result_).answer = std::move(answer);
              });
   const Nanos limit =
-      std::max(kLastLookLimit, options_.own.As<KvOptions>().query->within);
+      std::max(kFinalReadsLimit, options_.own.As<KvOptions>().query->within);
   loop_.RunUntil(
       began + limit, [this] { return Kv(result_).answer.has_value(); },
-      kBootLookEvery);
+      kBootPollInterval);
   Kv(result_).answer_took = world_.now() - began;
 }
 
-void KvDeployment::LastLook() {
+void KvDeployment::RunFinalReads() {
   if (scenario_.workload.ttl > 0 && result_.converged_after) {
     loop_.RunTo(world_.now() + ExpiryTimeOf(scenario_, world_.now()));
     if (over()) return;
@@ -568,7 +569,7 @@ void KvDeployment::LastLook() {
   FinalReads look(cluster_.get(), core_.get(), &result_.history);
   if (scenario_.workload.final_reads && serving) {
     look.StartReads();
-    RunScript(kLastLookLimit, [&look] { return look.reads_done(); });
+    RunScript(kFinalReadsLimit, [&look] { return look.reads_done(); });
     unread_ = look.UnreadKeys();
   }
   if (!over()) ReadReplicas(&look);
@@ -633,7 +634,7 @@ void KvDeployment::RunFinalChecks() {
 // only one replica, and repair must first copy it to the others.
 void KvDeployment::ReadReplicas(FinalReads* look) {
   const Nanos deadline =
-      world_.now() + std::max(kLastLookLimit, RepairTimeOf(scenario_));
+      world_.now() + std::max(kFinalReadsLimit, RepairTimeOf(scenario_));
   const bool at_rest = result_.end != RunEnd::kStuck;
   const bool has_log = cluster_->capabilities().has_log;
   std::uint64_t before = 0;
@@ -645,7 +646,7 @@ void KvDeployment::ReadReplicas(FinalReads* look) {
       loop_.RunUntil(deadline, [this] { return core_->CoreAgrees(); });
     before = core_->Progress();
     look->StartDumps();
-    const bool read = loop_.RunUntil(world_.now() + kLastLookLimit,
+    const bool read = loop_.RunUntil(world_.now() + kFinalReadsLimit,
                                      [look] { return look->dumps_done(); });
     if (!read) return;
   } while (at_rest && moved() && !over() && world_.now() < deadline);

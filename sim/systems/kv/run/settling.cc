@@ -152,7 +152,7 @@ bool MadeProgress(const Backlog& before, const Backlog& now) {
          now.finishing || DisksWereBusy(before, now) || IsBusy(before, now);
 }
 
-bool MayGoOn(int periods, const Backlog& before, const Backlog& now) {
+bool ShouldKeepWaiting(int periods, const Backlog& before, const Backlog& now) {
   const int most =
       DisksWereBusy(before, now) ? kMaxSettlesOfBusyDisks : kMaxSettles;
   return periods < most && MadeProgress(before, now);

@@ -69,7 +69,7 @@ bool DisksWereBusy(const Backlog& before, const Backlog& now);
 bool MadeProgress(const Backlog& before, const Backlog& now);
 // True if the runner waits for another period, after `periods` of them. The two
 // moments are the begin and the end of the last one.
-bool MayGoOn(int periods, const Backlog& before, const Backlog& now);
+bool ShouldKeepWaiting(int periods, const Backlog& before, const Backlog& now);
 // True if the cluster made so much progress that it is busy and not stuck. If
 // the disks were busy all the time, a little progress is enough.
 bool IsBusy(const Backlog& before, const Backlog& now);

@@ -1,6 +1,7 @@
 #include "sim/systems/kv/verdict/kv_inspector.h"
 
 #include "absl/algorithm/container.h"
+#include "sim/scenario/rules/guarantees.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/oracle/promises.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
@@ -10,7 +11,6 @@
 #include "sim/systems/kv/verdict/waived_answers.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/losses.h"
-#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {

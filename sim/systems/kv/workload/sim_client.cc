@@ -35,7 +35,7 @@ client::ShardedOptions GroupsOf(const SimClientOptions& options) {
   return {.client = options.client,
           .groups = options.groups,
           .directory = options.directory,
-          .born = options.born,
+          .initial_shards = options.initial_shards,
           .next_op = nullptr,
           .look_every = options.look_every};
 }

@@ -41,7 +41,7 @@ struct SimClientOptions {
   // Only for a cluster with several groups (client::ShardedOptions).
   std::vector<client::GroupNodes> groups;
   std::vector<NodeId> directory;
-  shard::Table born;
+  shard::Table initial_shards;
   Nanos look_every = 0;
   wire::WriteLevel write_level;
   wire::ReadLevel read_level;

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
-#include "sim/verdict/rules/rules.h"
+#include "sim/scenario/rules/rules.h"
 
 namespace wringer::sim {
 

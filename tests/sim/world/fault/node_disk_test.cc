@@ -71,10 +71,10 @@ TEST_F(NodeDiskTest, IgnoredSyncsLoseDataAtTheNextPowerLoss) {
   EXPECT_GT(node_.unsynced(), 0u);
   EXPECT_EQ(d_.Read("/old"), "kept");
   EXPECT_EQ(d_.Read("/new"), "<absent>");
-  node_.TellLosses();
+  node_.NotifyDataLoss();
   ASSERT_EQ(told_.size(), 1u);
   EXPECT_EQ(told_[0].silent, node_.unsynced());
-  node_.TellLosses();  // each loss is told once
+  node_.NotifyDataLoss();  // each loss is told once
   EXPECT_EQ(told_[1].places, 0u);
 }
 
@@ -86,7 +86,7 @@ TEST_F(NodeDiskTest, ALostWriteIsSilentOnlyAtTheEndOfALog) {
   const IoFaultId table = AddFault(DiskOp::kLoseWrite, "/table");
   Overwrite("/table", Fill('b', 4096));
   d_.PowerLoss();
-  node_.TellLosses();
+  node_.NotifyDataLoss();
   ASSERT_EQ(told_.size(), 1u);
   EXPECT_EQ(told_[0].places, 1u);
   EXPECT_EQ(told_[0].silent, 0u);
@@ -95,7 +95,7 @@ TEST_F(NodeDiskTest, ALostWriteIsSilentOnlyAtTheEndOfALog) {
   const IoFaultId log = AddFault(DiskOp::kLoseWrite, "/log/wal");
   Overwrite("/log/wal-1", Fill('b', 4096));
   d_.PowerLoss();
-  node_.TellLosses();
+  node_.NotifyDataLoss();
   ASSERT_EQ(told_.size(), 2u);
   EXPECT_EQ(told_[1].silent, 1u);
   EXPECT_EQ(node_.SilentLossesOf(log), 1u);
@@ -113,12 +113,12 @@ TEST_F(NodeDiskTest, APowerLossMakesDamageLookLikeTheEndOfTheLogOfSqlite) {
   d_.Install("/table", "keys");
   node_.NoteFlippedBits({.fault = {}, .path = "/db-wal"});
   node_.NoteKill();
-  node_.TellLosses();
+  node_.NotifyDataLoss();
   EXPECT_EQ(told_.back().silent, 0u);
   node_.NoteFlippedBits({.fault = {}, .path = "/db-wal"});
   node_.NoteFlippedBits({.fault = {}, .path = "/table"});
   node_.NoteCrash(d_.PowerLoss());
-  node_.TellLosses();
+  node_.NotifyDataLoss();
   EXPECT_EQ(told_.back().silent, 1u);
 }
 
@@ -126,7 +126,7 @@ TEST_F(NodeDiskTest, AnOldCopyIsALossOfSyncedData) {
   node_.NoteRolledBack(0, /*noticed=*/false);
   EXPECT_FALSE(node_.damaged());
   node_.NoteRolledBack(2, /*noticed=*/false);
-  node_.TellLosses();
+  node_.NotifyDataLoss();
   ASSERT_EQ(told_.size(), 1u);
   EXPECT_EQ(told_[0].silent, 2u);
 }

@@ -1,0 +1,482 @@
+#include "sim/cli/crashcheck/program_text.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "reports/history/json_writer.h"
+#include "sim/cli/commands.h"
+#include "sim/cli/terminal.h"
+
+namespace wringer::cli {
+namespace {
+
+using reports::Color;
+using reports::Style;
+
+// The common name of a profile's file system.
+std::string FileSystemName(const std::string& profile) {
+  if (profile == "ext4-ordered") return "ext4";
+  if (profile == "xfs-like" || profile == "xfs") return "XFS";
+  return profile;
+}
+
+std::string Listed(const std::vector<std::string>& profiles) {
+  std::string out;
+  for (std::size_t i = 0; i < profiles.size(); ++i) {
+    const bool last = i + 1 == profiles.size();
+    absl::StrAppend(&out,
+                    i == 0 ? ""
+                    : last ? " and "
+                           : ", ",
+                    FileSystemName(profiles[i]));
+  }
+  return out;
+}
+
+using Outcome = sim::SyncChange::Outcome;
+
+// By sim::SearchStage: a name for programs, and what is covered after it.
+constexpr std::pair<const char*, const char*> kStages[] = {
+    {"preview", "a sample of typical crash points"},
+    {"acknowledgements",
+     "the loss of all unsynced changes after each acknowledgement"},
+    {"kills", "kill -9 at each crash point"},
+    {"single_losses",
+     "the loss of each single change before a sync or an acknowledgement"},
+    {"earlier_single_losses",
+     "the loss of each single change at the other crash points"},
+    {"combinations", "combinations of losses"},
+    {"done", ""},
+};
+// By sim::ProgramVerdict and by Outcome.
+constexpr const char* kVerdictNames[] = {"fail", "inconclusive", "cut_short",
+                                         "pass"};
+constexpr const char* kOutcomeNames[] = {"found", "missed", "harmless",
+                                         "undecided"};
+
+std::size_t CountOf(const sim::ProgramCheckResult& result, Outcome outcome) {
+  return std::size_t(
+      std::ranges::count(result.score, outcome, &sim::SyncChange::outcome));
+}
+
+std::string FixText(const sim::TestedSync& cure) {
+  if (cure.what.empty()) return "";
+  if (cure.still_fail > 0) {
+    return absl::StrCat("not found: with \"", cure.what, "\", ",
+                        sim::CountText(cure.still_fail), " of ",
+                        sim::CountText(cure.checked),
+                        " crash states still fail in this way");
+  }
+  if (!cure.complete) {
+    return absl::StrCat(cure.what,
+                        ". Not confirmed: the retest was stopped after ",
+                        sim::Plural(cure.checked, "crash state"));
+  }
+  return absl::StrCat(
+      cure.what, ". With this sync ",
+      cure.after_others ? "and those above " : "", "added, 0 of ",
+      sim::CountText(cure.checked), " fail",
+      cure.failed == 0
+          ? ""
+          : absl::StrCat(" in this way, but ", sim::CountText(cure.failed),
+                         " for another reason"));
+}
+
+// Says which stages of the search are complete.
+std::string CoverageText(const sim::ProgramCheckResult& result) {
+  if (result.complete) return "";
+  std::vector<std::string> covered;
+  std::vector<std::string> open;
+  const int last = int(sim::SearchStage::kCombinations);
+  for (int stage = 1; stage <= last; ++stage) {
+    (stage < int(result.coverage.stage) ? covered : open)
+        .push_back(kStages[stage].second);
+  }
+  if (open.empty()) return "";
+  return absl::StrCat(
+      "covered: ",
+      covered.empty() ? "only a sample" : absl::StrJoin(covered, "; "),
+      "\nnot fully covered: ", absl::StrJoin(open, "; "), "\n");
+}
+
+std::string UntestedText(const sim::ProgramCheckOptions& options,
+                         const sim::ProgramCheckResult& result) {
+  std::string out;
+  const auto add = [&](const auto&... text) {
+    absl::StrAppend(&out, "not tested: ", text..., "\n");
+  };
+  if (result.coverage.sampled > 0) {
+    add("all combinations of losses at ",
+        sim::Plural(result.coverage.sampled, "crash point"),
+        ", only a sample of ", sim::CountText(options.states_per_point),
+        " for each file system (--states)");
+  }
+  if (result.coverage.unread > 0) {
+    add(sim::Plural(result.coverage.unread, "change"),
+        " to files that the check never reads");
+  }
+  if (result.accepts_old && result.findings.empty()) {
+    add("durability, because the check also accepts the old directory when "
+        "$WRINGER_ACKS says \"done\"");
+  }
+  if (!result.outside.empty())
+    add("files outside $WRINGER_DIR, such as ", result.outside);
+  if (result.mapped_writes) {
+    add("a power loss between two writes to the same page of a mapping (mmap), "
+        "unless a syscall modifies a file between them");
+  }
+  if (result.asynchronous)
+    out +=
+        "io_uring and io_submit were refused, so the program used ordinary "
+        "syscalls\n";
+  return out;
+}
+
+std::string ScoreText(const sim::ProgramCheckResult& result) {
+  std::string out;
+  for (const sim::SyncChange& change : result.score) {
+    absl::StrAppend(
+        &out, "    ", reports::PadRight(kOutcomeNames[int(change.outcome)], 10),
+        change.what,
+        change.states == 0 ? ""
+                           : absl::StrCat(", in crash state ", change.states),
+        "\n");
+  }
+  const std::size_t found = CountOf(result, Outcome::kFound);
+  return absl::StrCat(
+      out, "score: ", found, " of ",
+      sim::Plural(found + CountOf(result, Outcome::kMissed), "harmful change"),
+      " found; ", CountOf(result, Outcome::kHarmless), " harmless, ",
+      CountOf(result, Outcome::kUndecided), " undecided\n");
+}
+
+std::string FurtherText(const sim::ProgramCheckResult& result) {
+  std::string out;
+  std::vector<std::string> tests;
+  if (result.recoveries > 0) {
+    tests.push_back(absl::StrCat("power loss during recovery (",
+                                 sim::Plural(result.recoveries, "time"), ")"));
+  }
+  if (result.repeats > 0) {
+    tests.push_back(absl::StrCat("power loss during a second run (",
+                                 sim::Plural(result.repeats, "time"), ")"));
+  }
+  if (result.failing_runs > 0) {
+    tests.push_back(absl::StrCat(sim::Plural(result.failing_runs, "run"),
+                                 " in which writes or syncs fail"));
+  }
+  if (!tests.empty()) {
+    absl::StrAppend(&out, "also tested: ", absl::StrJoin(tests, ", "), "; ",
+                    sim::Plural(result.further_states, "more crash state"),
+                    "\n");
+  }
+  if (result.time_states > 0) {
+    absl::StrAppend(
+        &out, "also tested: ", sim::Plural(result.time_states, "crash state"),
+        " in which a file's contents and modification time do not match\n");
+  }
+  if (!result.not_repeated.empty()) {
+    absl::StrAppend(&out,
+                    "not tested: a second run, because it fails even without a "
+                    "power loss: ",
+                    result.not_repeated, "\n");
+  }
+  for (const sim::RealResult& real : result.real) {
+    absl::StrAppend(&out, "real ", FileSystemName(real.file_system),
+                    real.late ? ", on a disk that reorders writes: " : ": ");
+    if (real.crashes == 0) {
+      absl::StrAppend(&out, "not tested", real.message.empty() ? "" : ": ",
+                      real.message, "\n");
+      continue;
+    }
+    absl::StrAppend(&out, sim::CountText(real.failed), " of ",
+                    sim::Plural(real.crashes, "crash state"),
+                    real.failed == 0 ? " failed" : " failed: ", real.message,
+                    "\n");
+  }
+  return out;
+}
+
+void WriteRealAndScore(const sim::ProgramCheckResult& result,
+                       reports::JsonWriter* out) {
+  reports::JsonWriter& json = *out;
+  json.Key("real").Array();
+  for (const sim::RealResult& real : result.real) {
+    json.Object()
+        .Field("file_system", real.file_system)
+        .Field("late", real.late);
+    json.Field("power_cuts", real.crashes).Field("failed", real.failed).End();
+  }
+  json.End().Key("score").Array();
+  for (const sim::SyncChange& change : result.score) {
+    json.Object().Field("change", change.what).Field("states", change.states);
+    json.Field("outcome", kOutcomeNames[int(change.outcome)]).End();
+  }
+  json.End();
+}
+
+std::string FindingText(const Style& style,
+                        const sim::ProgramCheckOptions& options,
+                        const sim::ProgramCheckResult& result,
+                        std::size_t number,
+                        const std::vector<std::string>& folders) {
+  const sim::ProgramFinding& finding = result.findings[number];
+  std::string out = absl::StrCat(
+      style.Paint(Color::kBad, style.Sign("✗", "x")), " in ",
+      sim::CountText(finding.states), " of ",
+      sim::Plural(finding.checked, "crash state"),
+      finding.during.empty() ? "" : " ", finding.during,
+      ", the check fails: ", style.Paint(Color::kBad, finding.message), "\n");
+  for (const auto& [name, text] :
+       FindingLines(options, result, number, folders)) {
+    absl::StrAppend(&out, "    ", reports::PadRight(name + ":", 9), text, "\n");
+  }
+  return out;
+}
+
+// The message of the first failure, and the number of other findings.
+std::string FailureText(const sim::ProgramCheckResult& result) {
+  if (result.findings.empty()) return "the check failed on a real file system";
+  const std::size_t more = result.findings.size() - 1;
+  return absl::StrCat(
+      "the check failed after a crash: ", result.findings.front().message,
+      more == 0
+          ? ""
+          : absl::StrCat(" (and ", sim::Plural(more, "more finding"), ")"));
+}
+
+// The last line of the output. It always agrees with the exit code.
+std::string VerdictLine(const Style& style,
+                        const sim::ProgramCheckResult& result) {
+  const auto line = [&](Color color, const std::string& word,
+                        const std::string& reason) {
+    return absl::StrCat(style.Paint(color, word), "   ", reason, "\n");
+  };
+  switch (ExitCodeOf(result)) {
+    case sim::kHeld:
+      return line(
+          Color::kGood, "PASS",
+          absl::StrCat("no failure in ",
+                       sim::Plural(result.checked + result.further_states,
+                                   "crash state")));
+    case sim::kFinding:
+      return line(Color::kBad, "FAIL", FailureText(result));
+    case sim::kSelfTestFailed:
+      return line(Color::kBad, "FAIL",
+                  absl::StrCat("--score: the search missed ",
+                               sim::Plural(CountOf(result, Outcome::kMissed),
+                                           "harmful change")));
+    case sim::kCutShort:
+      return line(Color::kWarn, "INCONCLUSIVE",
+                  "no failure found, but a limit cut the test short");
+    default:
+      return line(Color::kWarn, "INCONCLUSIVE",
+                  "no failure found, but the test is unreliable (see above)");
+  }
+}
+
+}  // namespace
+
+int ExitCodeOf(const sim::ProgramCheckResult& result) {
+  if (CountOf(result, Outcome::kMissed) > 0) return sim::kSelfTestFailed;
+  if (CountOf(result, Outcome::kUndecided) > 0) return sim::kCutShort;
+  constexpr int kCodes[] = {sim::kFinding, sim::kInconclusive, sim::kCutShort,
+                            sim::kHeld};
+  return kCodes[int(sim::VerdictOf(result))];
+}
+
+std::string SummaryText(const sim::ProgramCheckOptions& options,
+                        const sim::ProgramCheckResult& result) {
+  std::string out = absl::StrCat(
+      options.run, ": ", sim::Plural(result.operations, "file operation"), ", ",
+      sim::Plural(result.syncs, "sync"));
+  if (result.acknowledgements > 0) {
+    absl::StrAppend(&out, ", ",
+                    sim::Plural(result.acknowledgements, "acknowledgement"));
+  }
+  return absl::StrCat(out, ", ",
+                      sim::Plural(result.coverage.moments, "crash point"),
+                      "\nChecked ", sim::Plural(result.checked, "crash state"),
+                      " for ", Listed(options.profiles), " in ",
+                      sim::DurationText(result.milliseconds * 1'000'000), "\n");
+}
+
+std::string ClosingText(const Style& style,
+                        const sim::ProgramCheckOptions& options,
+                        const sim::ProgramCheckResult& result) {
+  std::string out = absl::StrCat(
+      FurtherText(result), UntestedText(options, result), CoverageText(result));
+  const sim::ProgramVerdict verdict = sim::VerdictOf(result);
+  const auto warn = [&](const std::string& label, const std::string& text) {
+    absl::StrAppend(&out, style.Paint(Color::kWarn, label), text, "\n");
+  };
+  if (!result.left_running.empty()) warn("note: ", result.left_running);
+  // A finding is a verdict, whatever else is doubtful.
+  const bool failed = verdict == sim::ProgramVerdict::kFail;
+  const std::string doubt = failed ? "note: " : "inconclusive: ";
+  for (const std::string& what : result.cut_short) warn("cut short: ", what);
+  for (const std::string& what : result.unfollowed)
+    warn(doubt, "not traced: " + what);
+  if (result.flaky > 0) {
+    warn(doubt, absl::StrCat("the check is flaky: in ",
+                             sim::Plural(result.flaky, "crash state"),
+                             " it failed once and then passed"));
+  }
+  for (const std::string& what : result.doubts) warn(doubt, what);
+  if (verdict != sim::ProgramVerdict::kPass) return out;
+  // The tests of --also (`further_states`) check only a sample.
+  const bool all = result.coverage.sampled == 0 && result.further_states == 0;
+  return absl::StrCat(
+      out, style.Paint(Color::kGood, style.Sign("✓", "ok")), " ",
+      result.acknowledgements > 0
+          ? "no acknowledged write was lost, and the check"
+          : "the check",
+      " succeeded in ", all ? "all " : "these ",
+      sim::Plural(result.checked + result.further_states, "crash state"), "\n",
+      options.score ? ScoreText(result) : "");
+}
+
+std::vector<std::pair<std::string, std::string>> FindingLines(
+    const sim::ProgramCheckOptions& options,
+    const sim::ProgramCheckResult& result, std::size_t number,
+    const std::vector<std::string>& folders) {
+  const sim::ProgramFinding& finding = result.findings[number];
+  std::vector<std::pair<std::string, std::string>> lines;
+  if (!finding.when.empty()) {
+    lines.emplace_back("when", absl::StrCat("after the ", finding.when));
+  }
+  if (!finding.needs_power_loss) {
+    lines.emplace_back("lost",
+                       finding.during.empty()
+                           ? "nothing; kill -9 at this point is enough"
+                           : "nothing; this happens without a power loss");
+  }
+  for (const std::string& lost : finding.lost) lines.emplace_back("lost", lost);
+  for (const std::string& kept : finding.kept) lines.emplace_back("kept", kept);
+  const std::string cure =
+      finding.advice.empty() ? FixText(finding.cure) : finding.advice;
+  lines.emplace_back(
+      "fix",
+      cure.empty()
+          ? "not analyzed. Fix the other findings first, or allow more time"
+          : cure);
+  if (!finding.seen_on.empty()) {
+    lines.emplace_back(
+        "real", absl::StrCat("reproduced on real ", Listed(finding.seen_on),
+                             " on this machine"));
+  }
+  std::vector<std::string> allowed;
+  for (std::size_t i = 0; i < options.profiles.size(); ++i) {
+    if (finding.by_profile[i] > 0) allowed.push_back(options.profiles[i]);
+  }
+  if (finding.needs_power_loss) {
+    const bool portable = allowed == std::vector<std::string>{"posix-strict"};
+    lines.emplace_back(
+        "where",
+        !portable ? absl::StrCat("possible on ", Listed(allowed))
+        : options.profiles.size() > 1
+            ? "allowed by POSIX only, not by the other file systems"
+            : "allowed by POSIX; ext4, XFS and btrfs give stronger guarantees");
+  }
+  if (number < folders.size()) {
+    const std::string tool = ShellQuoted(sim::ProgramName());
+    lines.emplace_back(
+        "inspect", absl::StrCat(tool, " crashcheck --open ", folders[number]));
+    lines.emplace_back("replay",
+                       absl::StrCat(tool, " replay ", folders[number]));
+  }
+  return lines;
+}
+
+std::string ProgramText(const Style& style,
+                        const sim::ProgramCheckOptions& options,
+                        const sim::ProgramCheckResult& result,
+                        const std::vector<std::string>& folders) {
+  std::string out = SummaryText(options, result);
+  for (std::size_t i = 0; i < result.findings.size(); ++i) {
+    absl::StrAppend(&out, FindingText(style, options, result, i, folders));
+  }
+  return absl::StrCat(out, ClosingText(style, options, result),
+                      VerdictLine(style, result));
+}
+
+std::string FindingReadme(const sim::ProgramCheckOptions& options,
+                          const sim::ProgramCheckResult& result,
+                          std::size_t number) {
+  std::string out = absl::StrCat(result.findings[number].message, "\n\n");
+  for (const auto& [name, text] : FindingLines(options, result, number, {})) {
+    absl::StrAppend(&out, reports::PadRight(name, 7), text, "\n");
+  }
+  return absl::StrCat(
+      out,
+      "\nstate/ is the directory after the power loss. The file acks lists the "
+      "acknowledgements,\nand the file verify contains the failing check.\n");
+}
+
+std::string ProgramJson(const sim::ProgramCheckOptions& options,
+                        const sim::ProgramCheckResult& result,
+                        const std::vector<std::string>& folders) {
+  std::string out;
+  reports::JsonWriter json(&out);
+  json.Object().Field("format", "wringer-program-check-2");
+  json.Field("run", options.run).Field("verify", options.verify);
+  json.Field("file_systems", options.profiles);
+  const sim::ProgramVerdict verdict = sim::VerdictOf(result);
+  json.Field("verdict", kVerdictNames[int(verdict)]);
+  json.Field("passed", verdict == sim::ProgramVerdict::kPass);
+  json.Field("doubts", result.doubts).Field("cut_short", result.cut_short);
+  json.Field("operations", result.operations).Field("syncs", result.syncs);
+  json.Field("acknowledgements", result.acknowledgements);
+  json.Field("stage", kStages[int(result.coverage.stage)].first);
+  json.Field("moments", result.coverage.moments);
+  json.Field("moments_sampled", result.coverage.sampled);
+  json.Field("unread_changes", result.coverage.unread);
+  json.Field("accepts_old_folder", result.accepts_old);
+  json.Field("checked", result.checked).Field("failed", result.failed);
+  json.Field("unstable", result.flaky);
+  json.Field("not_followed", result.unfollowed);
+  json.Field("written_outside", result.outside);
+  json.Field("left_running", result.left_running);
+  json.Field("asynchronous_refused", result.asynchronous);
+  json.Field("mapped_writes", result.mapped_writes);
+  WriteRealAndScore(result, &json);
+  json.Key("findings").Array();
+  for (std::size_t i = 0; i < result.findings.size(); ++i) {
+    const sim::ProgramFinding& finding = result.findings[i];
+    json.Object().Field("message", finding.message);
+    if (i < folders.size()) json.Field("folder", folders[i]);
+    json.Field("states", finding.states);
+    json.Field("during", finding.during);
+    json.Field("needs_power_loss", finding.needs_power_loss);
+    json.Field("after", finding.when);
+    json.Field("lost", finding.lost);
+    json.Field("kept", finding.kept);
+    json.Key("steps").Array();
+    for (const sim::ProgramStep& step : finding.steps) {
+      json.Object().Field("text", step.text);
+      json.Field("lost", step.lost).End();
+    }
+    json.End();
+    json.Field("seen_on_real", finding.seen_on);
+    json.Field("missing_sync", finding.cure.what);
+    json.Field("advice", finding.advice);
+    json.Field("checked_with_sync", finding.cure.checked);
+    json.Field("failed_with_sync", finding.cure.still_fail);
+    json.Field("failed_otherwise_with_sync",
+               finding.cure.failed -
+                   std::min(finding.cure.failed, finding.cure.still_fail));
+    json.Field("cure_confirmed",
+               finding.cure.complete && finding.cure.still_fail == 0);
+    json.Key("by_file_system").Object();
+    for (std::size_t p = 0; p < options.profiles.size(); ++p) {
+      json.Field(options.profiles[p].c_str(), finding.by_profile[p]);
+    }
+    json.End().End();
+  }
+  json.End().End();
+  return out + "\n";
+}
+
+}  // namespace wringer::cli

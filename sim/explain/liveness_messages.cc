@@ -1,0 +1,756 @@
+#include "sim/explain/liveness_messages.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "engine/base/check.h"
+#include "engine/base/counted.h"
+#include "reports/report/check_labels.h"
+#include "reports/report/figures.h"
+#include "sim/explain/explainer.h"
+#include "sim/harness/system/system.h"
+#include "sim/scenario/load_curve.h"
+#include "sim/scenario/names.h"
+#include "sim/verdict/liveness_rules.h"
+#include "sim/verdict/losses.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::CountText;
+using reports::Interval;
+using reports::LineSign;
+using reports::ShortDuration;
+using reports::VerdictLine;
+
+// From this length on, an outage gets a warning even if the run passes.
+constexpr Nanos kLongOutage = 2 * kSecond;
+constexpr std::size_t kKeysShown = 8;
+
+std::string NameOf(const JudgedRun& run, const Stream& stream, bool exact) {
+  if (HasPlainRequests(run.result)) return exact ? "request" : "requests";
+  constexpr const char* kExact[] = {"write", "delete", "compare-and-set",
+                                    "read",  "scan",   "transaction"};
+  constexpr const char* kLoose[] = {"writes", "deletes", "compare-and-sets",
+                                    "reads",  "scans",   "transactions"};
+  return absl::StrCat(
+      (exact ? kExact : kLoose)[std::size_t(stream.request)],
+      stream.group == 0 ? "" : absl::StrCat(" in group ", stream.group));
+}
+
+// " without n2, n5, which failed permanently"; empty if every node was healed.
+std::string WithoutText(const RunResult& result) {
+  if (result.lost.empty()) return "";
+  return absl::StrCat(" without ", NodeNames(result.lost),
+                      ", which failed permanently");
+}
+
+std::string WaivedText(const Scenario& scenario, const Waived& waived) {
+  return waived.text() + SystemOf(scenario).WordsFor(scenario).weakness;
+}
+
+std::string ListText(const std::vector<std::string>& keys) {
+  const std::size_t shown = std::min(keys.size(), kKeysShown);
+  return absl::StrCat(
+      absl::StrJoin(keys.begin(), keys.begin() + std::ptrdiff_t(shown), ", "),
+      keys.size() > shown ? absl::StrCat(" and ", keys.size() - shown, " more")
+                          : "");
+}
+
+// ---- outages ----
+
+// ", though the last fault ended at 12.0 s", or what else disturbed last.
+std::string DisturbanceText(const JudgedRun& run, const Outage& outage) {
+  const Interval& time = outage.time;
+  Nanos fault = -1;
+  for (const LedgerEntry& entry : run.result.ledger.entries()) {
+    if (entry.verdict() != FaultVerdict::kEffective) continue;
+    if (entry.fired_at >= time.to_ns) continue;
+    // The end of a fault is a reason only if the outage outlasts it for long.
+    const bool until_end = entry.ended_at > time.from_ns &&
+                           entry.ended_at + outage.recovery_time > time.to_ns;
+    if (entry.ended_at < 0 || entry.ended_at >= time.to_ns || until_end) {
+      return ", though enough nodes were available";
+    }
+    fault = std::max(fault, entry.ended_at);
+  }
+  Nanos burst = -1;
+  for (const LoadChange& change : run.scenario.workload.changes) {
+    const Nanos end = EndOfBursts(change);
+    if (end < time.to_ns) burst = std::max(burst, end);
+  }
+  if (fault < 0 && burst < 0) return ", with no fault active";
+  return absl::StrCat(", though the ",
+                      burst > fault ? "load burst" : "last fault", " ended at ",
+                      ShortDuration(std::max(fault, burst)));
+}
+
+std::string CauseText(const JudgedRun& run, const Outage& outage) {
+  const Streams streams(run.result, run.result.liveness.clients_stopped);
+  const Stream& wanted = outage.stream;
+  const bool reads =
+      wanted.request == Request::kGet || wanted.request == Request::kScan;
+  const bool spanning =
+      wanted.request == Request::kTransaction && wanted.group != 0;
+  for (const reports::ServedStream& stream : streams.all()) {
+    if (stream.group != wanted.group || stream.reads != reads ||
+        stream.spanning != spanning) {
+      continue;
+    }
+    return absl::StrCat(": ", ExplainerOf(run.scenario)
+                                  .WhyUnserved(run.scenario, run.result,
+                                               streams, stream, outage.time)
+                                  .text);
+  }
+  return "";
+}
+
+// ". If that is acceptable, set run.settle = \"5s\""; empty without a setting.
+std::string AllowanceText(const LivenessFacts& facts, Nanos needed) {
+  if (facts.recovery_setting.empty()) return "";
+  return absl::StrCat(". If that is acceptable, set ", facts.recovery_setting,
+                      " = \"", needed / kSecond + 1, "s\"");
+}
+
+std::string PerSecondText(const reports::Tally& calls, const Interval& time) {
+  const auto tenths = calls.ok * 10 * kSecond / std::uint64_t(time.length());
+  return tenths >= 100 ? CountText(tenths / 10)
+                       : absl::StrCat(tenths / 10, ".", tenths % 10);
+}
+
+// "only 62.1 % of 580 write calls succeeded from 7 s to 18 s, versus 100 %
+// without faults".
+std::string DegradationText(const JudgedRun& run, const Outage& outage) {
+  const std::string time =
+      absl::StrCat(" from ", ShortDuration(outage.time.from_ns), " to ",
+                   ShortDuration(outage.time.to_ns), ", versus ");
+  const std::string text =
+      outage.kind == Outage::Kind::kSlow
+          ? absl::StrCat("only ", PerSecondText(outage.calls, outage.time),
+                         " operations per second succeeded", time,
+                         PerSecondText(outage.control, outage.time))
+          : absl::StrCat(
+                "only ", reports::ShareText(outage.calls.OkPerMillion()),
+                " of ", CountText(outage.calls.all), " ",
+                NameOf(run, outage.stream, true), " calls succeeded", time,
+                reports::ShareText(outage.control.OkPerMillion()));
+  if (outage.waiver) {
+    return absl::StrCat(text, " in a run without faults; not checked: ",
+                        Info(*outage.waiver).reason);
+  }
+  return absl::StrCat(text, " in a run without faults",
+                      DisturbanceText(run, outage));
+}
+
+std::string SlowRecoveryText(const JudgedRun& run, const Outage& outage) {
+  return absl::StrCat(
+      "slow recovery: ", NameOf(run, outage.stream, false),
+      " still failed from ", ShortDuration(outage.time.from_ns), " to ",
+      ShortDuration(outage.time.to_ns),
+      ", after the last fault had ended; the allowed recovery time is ",
+      ShortDuration(outage.recovery_time),
+      AllowanceText(run.result.liveness, outage.time.length()));
+}
+
+// "none of 3,402 writes succeeded from 13.2 s to 20 s, though the last fault
+// ended at 12.0 s: there was no leader".
+std::string OutageText(const JudgedRun& run, const Outage& outage) {
+  if (outage.kind != Outage::Kind::kDown) return DegradationText(run, outage);
+  const reports::Tally& calls = outage.calls;
+  const std::string when =
+      absl::StrCat(" from ", ShortDuration(outage.time.from_ns), " to ",
+                   ShortDuration(outage.time.to_ns));
+  std::string text =
+      calls.all == 1 && calls.ok == 0
+          ? absl::StrCat("the only ", NameOf(run, outage.stream, true), when,
+                         " did not succeed")
+          : absl::StrCat(calls.ok == 0
+                             ? "none"
+                             : absl::StrCat("only ", CountText(calls.ok)),
+                         " of ", CountText(calls.all), " ",
+                         NameOf(run, outage.stream, false), " succeeded", when);
+  if (outage.waiver) {
+    return absl::StrCat(text, "; not required: ", Info(*outage.waiver).reason);
+  }
+  if (outage.remains_without.empty()) {
+    absl::StrAppend(&text, DisturbanceText(run, outage),
+                    CauseText(run, outage));
+  } else {
+    absl::StrAppend(
+        &text, "; the outage also occurs in a rerun without ",
+        ListText(outage.remains_without), ", and no other waiver applies",
+        outage.open ? ""
+                    : AllowanceText(run.result.liveness, outage.time.length()));
+  }
+  const std::optional<bool>& control =
+      run.result.liveness.served_without_faults;
+  if (outage.capacity) {
+    return absl::StrCat(text,
+                        "; the load is too high: closed-loop clients complete ",
+                        CountText(*outage.capacity), " in that time");
+  }
+  if (control == false) {
+    return text + "; the load is too high even without faults";
+  }
+  if (control == true && outage.open) {
+    text +=
+        "; the system serves a single client, and handles this load without "
+        "faults";
+  }
+  return text;
+}
+
+// ---- nodes and single requests ----
+
+std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
+  const LivenessFacts& facts = run.result.liveness;
+  const UnreadyNode& first = facts.unready[result.evidence];
+  std::vector<NodeId> others;
+  for (const UnreadyNode& one : facts.unready) {
+    if (one.late == first.late && one.node != first.node &&
+        !absl::c_linear_search(others, one.node)) {
+      others.push_back(one.node);
+    }
+  }
+  const std::string also =
+      others.empty() ? "" : absl::StrCat(" (also ", NodeNames(others), ")");
+  if (first.late) {
+    return absl::StrCat(
+        "slow recovery: ", NodeName(first.node), also, " was ready only ",
+        ShortDuration(first.waited),
+        " after the faults were healed; the allowed recovery time is ",
+        ShortDuration(facts.recovery_time), AllowanceText(facts, first.waited));
+  }
+  return absl::StrCat(
+      first.node == kNoNode ? "the system" : NodeName(first.node), also, " ",
+      first.why, ", ", ShortDuration(first.waited),
+      " after the faults were healed",
+      result.waiver ? "; allowed by expect.nodes_recover" : "");
+}
+
+std::string UnansweredText(const JudgedRun& run, const Unanswered& one) {
+  std::string text = absl::StrCat(
+      "no ", NameOf(run, one.stream, true),
+      one.key.empty() ? "" : absl::StrCat(" of \"", one.key, "\""),
+      " succeeded", one.node == kNoNode ? "" : " on " + NodeName(one.node),
+      " within ", ShortDuration(one.waited),
+      one.under_faults ? " under the permanent faults"
+                       : WithoutText(run.result),
+      one.error.empty() ? "" : absl::StrCat(" (", one.error, ")"));
+  if (one.waived) {
+    return absl::StrCat(
+        text, "; not required: ", WaivedText(run.scenario, *one.waived));
+  }
+  // Only the first line about a stream describes its outage.
+  for (const Unanswered& earlier : run.result.liveness.unanswered) {
+    if (&earlier == &one) break;
+    if (earlier.stream == one.stream && !earlier.waived) return text;
+  }
+  const auto& outages = run.result.liveness.outages;
+  const auto lasts = [](const Outage& other) {
+    return other.open && !other.waiver;
+  };
+  auto outage = absl::c_find_if(outages, [&](const Outage& other) {
+    return lasts(other) && other.stream == one.stream;
+  });
+  if (outage == outages.end()) outage = absl::c_find_if(outages, lasts);
+  if (outage != outages.end()) return text + "; " + OutageText(run, *outage);
+  if (one.error == "no space")
+    text += ": the disks are full; raise disk.capacity";
+  return text;
+}
+
+// Says which groups no longer answer, and why.
+std::string DeadText(const JudgedRun& run) {
+  const RunResult& result = run.result;
+  std::map<std::uint32_t, const Unanswered*> dead;
+  for (const Unanswered& one : result.liveness.unanswered) {
+    if (ShowsDeath(one)) dead.emplace(one.stream.group, &one);
+  }
+  const auto what = [](const Unanswered& one) {
+    return one.stream.request == Request::kGet ? "read" : "write";
+  };
+  const auto is_dead = [&dead](std::uint32_t group) {
+    return dead.contains(0) || dead.contains(group);
+  };
+  if (result.shards.empty() ||
+      absl::c_all_of(result.shards.back().map->Shards(),
+                     [&](const auto& shard) { return is_dead(shard.group); })) {
+    const Unanswered& first = *dead.begin()->second;
+    return absl::StrCat(what(first), "s no longer succeed: ",
+                        WaivedText(run.scenario, *first.waived));
+  }
+  const ShardMap& map = *result.shards.back().map;
+  std::string text;
+  for (const auto& [group, one] : dead) {
+    std::vector<std::string> ranges;
+    for (const ShardMap::Shard& shard : map.Shards()) {
+      if (shard.group == group) ranges.push_back(shard.keys);
+    }
+    absl::StrAppend(&text, text.empty() ? "" : "; ", "group ", group,
+                    " no longer serves ", what(*one), "s (",
+                    absl::StrJoin(ranges, ", "),
+                    "): ", WaivedText(run.scenario, *one->waived));
+  }
+  std::size_t keys = 0;
+  for (reports::KeyId i = 0; i < result.history.key_count(); ++i) {
+    keys += is_dead(map.GroupOf(result.history.key_name(i)));
+  }
+  absl::StrAppend(&text, ". This affects ", keys, " of ",
+                  result.history.key_count(),
+                  " keys; the other groups are still available");
+  std::vector<std::string> locked = result.liveness.locked_keys;
+  std::erase_if(locked, [&](const std::string& key) {
+    return is_dead(map.GroupOf(key));
+  });
+  if (locked.empty()) return text;
+  return absl::StrCat(
+      text, ", but undecided transactions keep ", Counted(locked.size(), "key"),
+      " in those groups locked permanently: ", ListText(locked));
+}
+
+// ---- settling and background work ----
+
+std::string SettlingText(const RunResult& result) {
+  if (result.converged_after) {
+    return absl::StrCat(ShortDuration(*result.converged_after),
+                        " after the load ended", WithoutText(result));
+  }
+  return absl::StrCat("not within ", ShortDuration(result.waited),
+                      WithoutText(result), ": ", result.stuck_on);
+}
+
+std::string WorkText(const JudgedRun& run, const RuleResult& result) {
+  const LivenessFacts& facts = run.result.liveness;
+  const BackgroundWork& work = facts.unfinished[result.evidence];
+  const std::string node = absl::StrCat(
+      NodeName(work.node),
+      work.group == 0 ? "" : absl::StrCat(" in group ", work.group));
+  std::string text =
+      work.rule == Rule::kLocksEnd
+          ? "a transaction still locks " + (facts.locked_keys.empty()
+                                                ? "all keys of " + node
+                                                : ListText(facts.locked_keys))
+      : work.rule == Rule::kMoveEnds    ? "a shard is still being moved"
+      : work.rule == Rule::kUpgradeEnds ? node + " still has the old format"
+      : work.rule == Rule::kIndexEnds   ? node + " has an incomplete index"
+                                        : node + " has not recovered its data";
+  if (result.waiver) {
+    return absl::StrCat(text, "; not required: ", Info(*result.waiver).reason);
+  }
+  return text + ", and no progress is being made";
+}
+
+std::string HeldText(const JudgedRun& run, Rule rule) {
+  const LivenessFacts& facts = run.result.liveness;
+  if (rule == Rule::kSettles) return SettlingText(run.result);
+  if (rule == Rule::kAvailable) {
+    return absl::StrCat("no outage of ", ShortDuration(facts.recovery_time),
+                        " while service was required");
+  }
+  if (rule == Rule::kNodesRecover) {
+    return absl::StrCat(Counted(facts.nodes_checked, "node"),
+                        " ready at the end");
+  }
+  if (rule == Rule::kMetastable) {
+    return "all operation types are back at their normal success rate";
+  }
+  if (rule != Rule::kServes) return "";
+  const bool faults =
+      absl::c_any_of(run.result.ledger.entries(),
+                     [](const LedgerEntry& entry) { return entry.fired; });
+  return absl::StrCat(
+      "all operation types succeed",
+      faults ? " after the faults" : " until the end of the run");
+}
+
+std::string UntestedText(const JudgedRun& run, Rule rule) {
+  const LivenessFacts& facts = run.result.liveness;
+  if (rule == Rule::kMetastable) {
+    return run.result.lost.empty()
+               ? "success rate not measured: too few calls after the last fault"
+               : "success rate not measured: some nodes failed permanently";
+  }
+  return absl::StrCat(
+      facts.clients_stopped < facts.recovery_time
+          ? "not checked: the load is shorter than the"
+          : "not checked: service was never required for a full",
+      " recovery time of ", ShortDuration(facts.recovery_time));
+}
+
+// `failure` is one line, followed by the indented last lines of some nodes.
+std::string StartFailureText(Slice failure) {
+  const std::vector<Slice> lines = absl::StrSplit(failure, '\n');
+  Slice output;
+  for (const Slice line : lines) {
+    if (absl::StartsWith(line, "    ")) {
+      output = absl::StripAsciiWhitespace(line);
+    } else if (!output.empty()) {
+      break;
+    }
+  }
+  return absl::StrCat(
+      "the system fails to start after a fault during its first start: ",
+      absl::StripSuffix(lines.front(), ". Last output:"),
+      output.empty() ? "" : "; last output: ", output);
+}
+
+reports::CheckLabels LivenessLabels(Rule rule) {
+  switch (rule) {
+    case Rule::kSurvives:
+      return {"fault tolerance", "survives the faults",
+              "permanently unavailable"};
+    case Rule::kSettles:
+      return {"quiescence", "becomes idle", "did not become idle"};
+    case Rule::kSettlesInTime:
+      return {"quiescence", "becomes idle", "did not become idle in time"};
+    case Rule::kAnswers:
+      return {"progress", "serves requests", "no responses"};
+    case Rule::kServes:
+      return {"progress", "serves requests", "requests not served"};
+    case Rule::kMetastable:
+      return {"recovery after faults", "recovers after faults",
+              "did not recover"};
+    case Rule::kNodesRecover:
+      return {"node recovery", "nodes recover", "node did not recover"};
+    case Rule::kReadyInTime:
+      return {"startup time", "ready in time", "slow startup"};
+    case Rule::kRecoversInTime:
+      return {"recovery time", "recovers in time", "slow recovery"};
+    case Rule::kAvailable:
+      return {"outage duration", "available", "unavailable"};
+    case Rule::kDetector:
+      return {"failure detection", "failure detectors agree",
+              "healthy node suspected"};
+    case Rule::kNoHalt:
+      return {"node stability", "no unexpected halt", "unexpected halt"};
+    case Rule::kLocksEnd:
+      return {"lock release", "locks released", "locks not released"};
+    case Rule::kMoveEnds:
+      return {"shard moves", "shard moves finished",
+              "shard move did not finish"};
+    case Rule::kUpgradeEnds:
+      return {"upgrade", "upgrade finished", "upgrade did not finish"};
+    case Rule::kIndexEnds:
+      return {"index build", "index build finished",
+              "index build did not finish"};
+    default:
+      WR_CHECK(rule == Rule::kRebuildEnds);
+      return {"replica rebuild", "rebuild finished", "rebuild did not finish"};
+  }
+}
+
+bool IsWork(Rule rule) {
+  return rule >= Rule::kLocksEnd && rule <= Rule::kRebuildEnds;
+}
+
+// The load and the final reads may both find a request unanswered.
+bool IsRepeated(const std::vector<Unanswered>& all, std::size_t index) {
+  const Unanswered& one = all[index];
+  return std::any_of(all.begin(), all.begin() + std::ptrdiff_t(index),
+                     [&one](const Unanswered& earlier) {
+                       return earlier.stream == one.stream &&
+                              earlier.node == one.node &&
+                              earlier.key == one.key && !earlier.waived;
+                     });
+}
+
+// True if the line of another result tells the same.
+bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
+  const Verdict& verdict = run.verdict;
+  const auto any = [&verdict](Rule rule, RuleStatus status) {
+    return absl::c_any_of(verdict.rules, [=](const RuleResult& other) {
+      return other.rule == rule && other.status == status;
+    });
+  };
+  switch (result.rule) {
+    case Rule::kSettles:
+      return any(Rule::kSettlesInTime, RuleStatus::kViolated) ||
+             result.status == RuleStatus::kUntested;
+    case Rule::kServes:
+      if (result.status == RuleStatus::kHeld) {
+        return verdict.recovery > Recovery::kNotRequired;
+      }
+      if (!run.result.liveness.start_failure.empty()) return false;
+      return result.status == RuleStatus::kUntested ||
+             ShowsDeath(run.result.liveness.unanswered[result.evidence]) ||
+             IsRepeated(run.result.liveness.unanswered, result.evidence);
+    case Rule::kMetastable:
+      if (any(Rule::kServes, RuleStatus::kViolated)) return true;
+      break;
+    case Rule::kAvailable:
+      if (result.status == RuleStatus::kHeld) {
+        return verdict.recovery != Recovery::kRecovered;
+      }
+      if (result.status == RuleStatus::kUntested &&
+          any(Rule::kAvailable, RuleStatus::kViolated)) {
+        return true;
+      }
+      break;
+    case Rule::kNoHalt:
+      if (result.waiver) return true;  // the report lists all halts
+      break;
+    default:
+      // The line about the dead group explains why its work does not end.
+      if (IsWork(result.rule) && result.waiver &&
+          !run.result.liveness.unfinished[result.evidence].waiver) {
+        return true;
+      }
+  }
+  // Of equal results for several streams or nodes, the first gets a line.
+  return &result != &*absl::c_find_if(verdict.rules, [&](const auto& one) {
+    return one.rule == result.rule && one.status == result.status &&
+           one.waiver == result.waiver;
+  });
+}
+
+// ---- the worst that clients saw ----
+
+void AddLongestOutage(const JudgedRun& run, std::vector<VerdictLine>* lines) {
+  const Streams streams(run.result, run.result.liveness.clients_stopped);
+  const reports::ServedStream* worst = nullptr;
+  for (const reports::ServedStream& stream : streams.all()) {
+    if (stream.service.outages().empty()) continue;
+    if (worst == nullptr || stream.service.longest_wait().length() >
+                                worst->service.longest_wait().length()) {
+      worst = &stream;
+    }
+  }
+  if (worst == nullptr) return;
+  const Interval time = worst->service.longest_wait();
+  const Reason why =
+      ExplainerOf(run.scenario)
+          .WhyUnserved(run.scenario, run.result, streams, *worst, time);
+  lines->push_back(
+      {time.length() >= kLongOutage ? LineSign::kWarning : LineSign::kNeutral,
+       "longest outage",
+       absl::StrCat(ShortDuration(time.length()), " without ",
+                    streams.NameOf(*worst), ", starting at ",
+                    ShortDuration(time.from_ns), ": ", why.text),
+       ""});
+}
+
+void AddFailedCalls(const JudgedRun& run, std::vector<VerdictLine>* lines) {
+  const reports::History& history = run.result.history;
+  std::map<std::string, std::uint64_t> errors;
+  std::uint64_t all = 0;
+  std::uint64_t failed = 0;
+  const auto count = [&](const auto& call, Slice error, Slice otherwise) {
+    if (call.client > run.scenario.workload.clients) return;
+    ++all;
+    if (call.outcome == reports::Outcome::kOk) return;
+    ++failed;
+    const bool refused = call.outcome == reports::Outcome::kFail;
+    if (error.empty()) error = refused ? otherwise : "no response";
+    ++errors[std::string(error)];
+  };
+  for (const auto& op : history.ops()) {
+    count(op, history.name(op.error), "refused");
+  }
+  for (const auto& txn : history.transactions()) {
+    count(txn, history.name(txn.error), "conflict");
+  }
+  for (const auto& call : history.exchanges()) {
+    count(call, history.name(call.error), "refused");
+  }
+  for (const auto& scan : history.scans()) count(scan, "", "failed scan");
+  if (failed == 0) return;
+  std::vector<std::pair<std::string, std::uint64_t>> sorted(errors.begin(),
+                                                            errors.end());
+  absl::c_stable_sort(
+      sorted, [](const auto& a, const auto& b) { return a.second > b.second; });
+  std::string text =
+      absl::StrCat(CountText(failed), " of ", CountText(all),
+                   all == 1 ? " operation (" : " operations (",
+                   reports::ShareText(failed * 1'000'000 / all), ")");
+  // Errors that contain ids or counters are all different.
+  constexpr std::size_t kListedErrors = 5;
+  sorted.resize(std::min(sorted.size(), kListedErrors));
+  std::uint64_t others = failed;
+  for (const auto& [error, times] : sorted) {
+    absl::StrAppend(&text, error == sorted[0].first ? ": " : ", ", error, " (",
+                    CountText(times), ")");
+    others -= times;
+  }
+  if (others > 0) {
+    absl::StrAppend(&text, ", other errors (", CountText(others), ")");
+  }
+  lines->push_back({2 * failed > all ? LineSign::kWarning : LineSign::kNeutral,
+                    "refused or timed out", std::move(text), ""});
+}
+
+}  // namespace
+
+std::string WhyNoRecovery(const JudgedRun& run) {
+  const std::optional<Waived>& waived = run.result.stuck_waived;
+  return waived ? WaivedText(run.scenario, *waived) : "";
+}
+
+std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
+  const RunResult& facts = run.result;
+  switch (result.rule) {
+    case Rule::kAnswers:
+      return "no operation ever received a response";
+    case Rule::kSurvives: {
+      const std::string damage = DamageText(facts);
+      return absl::StrCat(DeadText(run), damage.empty() ? "" : "; ", damage);
+    }
+    case Rule::kSettles:
+      if (result.waiver) return "not required: " + WhyNoRecovery(run);
+      if (result.status == RuleStatus::kUndecided) {
+        return absl::StrCat("still busy after ", ShortDuration(facts.waited),
+                            ": ", facts.stuck_on);
+      }
+      return absl::StrCat(facts.stuck_on, ", ", ShortDuration(facts.waited),
+                          facts.lost.empty()
+                              ? " after all faults were healed"
+                              : " after the core nodes were healed");
+    case Rule::kSettlesInTime:
+      return absl::StrCat(SettlingText(facts), "   (limit ",
+                          ShortDuration(*run.scenario.expect.converges), ")");
+    case Rule::kNodesRecover:
+    case Rule::kReadyInTime:
+      return UnreadyText(run, result);
+    case Rule::kServes:
+      if (!facts.liveness.start_failure.empty()) {
+        return StartFailureText(facts.liveness.start_failure);
+      }
+      if (result.status != RuleStatus::kViolated) {
+        if (facts.stuck_on.empty())
+          return "no client made a call after the faults";
+        return "the cluster was still busy with the load: " + facts.stuck_on;
+      }
+      return UnansweredText(run, facts.liveness.unanswered[result.evidence]);
+    case Rule::kRecoversInTime:
+      if (result.status == RuleStatus::kViolated) {
+        return SlowRecoveryText(run, facts.liveness.outages[result.evidence]);
+      }
+      [[fallthrough]];
+    case Rule::kMetastable:
+    case Rule::kAvailable:
+      return OutageText(run, facts.liveness.outages[result.evidence]);
+    case Rule::kDetector:
+      return absl::StrCat(facts.false_suspicion, ", but it is healthy");
+    case Rule::kNoHalt: {
+      const Halt& halt = facts.halts[result.evidence];
+      const std::string when =
+          halt.at < 0 ? " before the load" : " at " + ShortDuration(halt.at);
+      if (halt.faulted) {
+        return absl::StrCat(halt.is_sanitizer_report
+                                ? "a sanitizer found an error on "
+                                : "a process crashed on ",
+                            NodeName(halt.node), when, ": ", halt.why);
+      }
+      return absl::StrCat(NodeName(halt.node), " halted", when,
+                          halt.remains_without_faults
+                              ? " (also in a rerun without its disk faults): "
+                              : " (not due to a disk fault): ",
+                          halt.why);
+    }
+    default:
+      return WorkText(run, result);
+  }
+}
+
+std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
+                                        const RuleResult& result) {
+  if (IsToldElsewhere(run, result)) return std::nullopt;
+  const reports::CheckLabels labels = LivenessLabels(result.rule);
+  VerdictLine line{LineSign::kNeutral, labels.property, "", ""};
+  if (result.status == RuleStatus::kViolated) line.outcome = labels.violated;
+  if (result.rule == Rule::kServes && result.status == RuleStatus::kViolated &&
+      run.result.liveness.start_failure.empty()) {
+    const NodeId node = run.result.liveness.unanswered[result.evidence].node;
+    if (node != kNoNode) line.outcome = "not served by " + NodeName(node);
+  }
+  if (result.status == RuleStatus::kHeld) {
+    line.sign = LineSign::kHolds;
+    line.outcome = labels.held;
+    // Only an overload that the system has survived is evidence for these
+    // rules.
+    const bool overloaded = result.evidence != kNoEvidence &&
+                            result.rule >= Rule::kMetastable &&
+                            result.rule <= Rule::kAvailable;
+    line.text =
+        overloaded
+            ? OutageText(run, run.result.liveness.outages[result.evidence])
+            : HeldText(run, result.rule);
+    if (line.text.empty() && !IsWork(result.rule)) return std::nullopt;
+    return line;
+  }
+  if (result.status == RuleStatus::kUntested) {
+    if (IsWork(result.rule)) return std::nullopt;
+    if (result.evidence == kNoEvidence) {
+      line.text = UntestedText(run, result.rule);
+      return line;
+    }
+  }
+  const bool stuck = result.rule == Rule::kSettles && !result.waiver &&
+                     result.status == RuleStatus::kViolated;
+  line.text = stuck ? SettlingText(run.result) : LivenessSummary(run, result);
+  // The stack of a crash is shown once, with the verdict.
+  line.text = line.text.substr(0, line.text.find("\n  at "));
+  if (result.status == RuleStatus::kUndecided) {
+    line.sign = LineSign::kWarning;
+    line.word = "INCONCLUSIVE";
+  } else if (result.status == RuleStatus::kViolated && !result.waiver) {
+    line.sign = LineSign::kViolated;
+    line.word = "LIVENESS";
+  }
+  return line;
+}
+
+std::string WhyNotRecovered(const JudgedRun& run) {
+  for (const RuleResult& result : run.verdict.rules) {
+    const bool of_phase =
+        result.rule == Rule::kSurvives || result.rule == Rule::kServes ||
+        result.rule == Rule::kNodesRecover || result.rule == Rule::kMetastable;
+    if (of_phase && result.status != RuleStatus::kHeld &&
+        result.evidence != kNoEvidence) {
+      return LivenessSummary(run, result);
+    }
+  }
+  return "";
+}
+
+void AddFinalReads(const JudgedRun& run, std::vector<VerdictLine>* lines) {
+  const FinalReadFacts& reads = run.result.liveness.final_reads;
+  if (reads.status == FinalReadFacts::Status::kNotOffered &&
+      run.result.end == RunEnd::kCompleted &&
+      run.result.metrics.operations.called > 0 &&
+      !run.result.history.final_state().recorded) {
+    lines->push_back({LineSign::kNeutral, "final reads",
+                      "not checked: these clients choose their own operations",
+                      ""});
+  }
+  if (reads.read_from.empty() && reads.refusing.empty()) return;
+  std::vector<std::string> parts;
+  if (!reads.read_from.empty()) {
+    parts.push_back("every key read from " + NodeNames(reads.read_from));
+  }
+  if (!reads.refusing.empty()) {
+    parts.push_back("could not read from " + NodeNames(reads.refusing));
+    if (!reads.refusals.empty()) {
+      absl::StrAppend(&parts.back(), " (", absl::StrJoin(reads.refusals, "; "),
+                      ")");
+    }
+  }
+  lines->push_back(
+      {reads.refusing.empty() ? LineSign::kHolds : LineSign::kNeutral,
+       "final reads", absl::StrJoin(parts, "; "), ""});
+}
+
+void AddWorstService(const JudgedRun& run, std::vector<VerdictLine>* lines) {
+  AddLongestOutage(run, lines);
+  AddFailedCalls(run, lines);
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,35 @@
+// The words for the liveness rules, and for the worst that clients saw.
+#ifndef WR_SIM_EXPLAIN_LIVENESS_MESSAGES_H_
+#define WR_SIM_EXPLAIN_LIVENESS_MESSAGES_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "reports/report/run_report.h"
+#include "sim/explain/judged_run.h"
+
+namespace wringer::sim {
+
+// Nullopt if the result is not worth a line, or another one tells the same.
+std::optional<reports::VerdictLine> LivenessLine(const JudgedRun& run,
+                                                 const RuleResult& result);
+// One line about a result that is not kHeld.
+std::string LivenessSummary(const JudgedRun& run, const RuleResult& result);
+
+// Why a stuck cluster need not recover; empty if it is not stuck, or must.
+std::string WhyNoRecovery(const JudgedRun& run);
+// Why the liveness phase did not end with Recovery::kRecovered; else empty.
+std::string WhyNotRecovered(const JudgedRun& run);
+
+// Says which nodes the final reads covered, or that there were none.
+void AddFinalReads(const JudgedRun& run,
+                   std::vector<reports::VerdictLine>* lines);
+
+// Adds the longest outage, and the operations that did not succeed, if any.
+void AddWorstService(const JudgedRun& run,
+                     std::vector<reports::VerdictLine>* lines);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_EXPLAIN_LIVENESS_MESSAGES_H_

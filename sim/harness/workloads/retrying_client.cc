@@ -1,0 +1,94 @@
+#include "sim/harness/workloads/retrying_client.h"
+
+#include <algorithm>
+
+#include "engine/base/status_macros.h"
+#include "sim/harness/workloads/outcome.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr Nanos kRetryPause = 100 * kMillisecond;
+constexpr Nanos kShortestTimeout = 50 * kMillisecond;
+constexpr Nanos kMaxSampleTime = 60 * kSecond;
+
+}  // namespace
+
+absl::Status RetryingClient::Prepare(Request request) {
+  runtime_.Sleep(kRetryPause);
+  WR_RETURN_IF_ERROR(client_.Prepare());
+  return client_.Ping(request);
+}
+
+NodeSample RetryingClient::Sample(const NodeSample& kind, int calls,
+                                  Nanos pause) {
+  const Nanos end = now() + kMaxSampleTime;
+  NodeSample sample{kind.node, kind.request, kind.key};
+  std::vector<Nanos> latencies;
+  for (int i = 0; i < calls && now() < end; ++i) {
+    const Nanos began = now();
+    ++sample.calls.all;
+    const absl::Status status = kind.key
+                                    ? client_.Repeat(kind.request, *kind.key)
+                                    : client_.Ping(kind.request);
+    ++progress_;
+    if (status.ok()) latencies.push_back(now() - began);
+    if (pause > 0) runtime_.Sleep(pause);
+  }
+  sample.calls.ok = latencies.size();
+  std::ranges::sort(latencies);
+  if (!latencies.empty()) sample.latency = latencies[latencies.size() / 2];
+  return sample;
+}
+
+auto RetryingClient::Retry(const FinalRequest& request, RetryLimit limit)
+    -> std::optional<Failure> {
+  const Nanos began = now();
+  bool prompt = true;
+  for (int attempt = 1;; ++attempt) {
+    const Nanos sent = now();
+    const absl::Status status = request.send();
+    prompt &= now() - sent < kShortestTimeout;
+    ++progress_;
+    if (status.ok()) return std::nullopt;
+    const Nanos waited = now() - began;
+    if (attempt == limit.attempts || waited >= limit.time) {
+      return Failure{{.stream = {.request = request.request},
+                      .waited = waited,
+                      .error = std::string(status.message()),
+                      .key = request.key},
+                     HadNoEffect(status),
+                     prompt};
+    }
+    runtime_.Sleep(kRetryPause);
+  }
+}
+
+auto RetryingClient::RetryEach(const std::vector<FinalRequest>& requests,
+                               RetryLimit limit) -> std::optional<Failure> {
+  for (const FinalRequest& request : requests) {
+    if (auto failure = Retry(request, limit)) return failure;
+  }
+  return std::nullopt;
+}
+
+auto RetryingClient::Ping(Request request, RetryLimit limit)
+    -> std::optional<Failure> {
+  return Retry({request, "", [&] { return client_.Ping(request); }}, limit);
+}
+
+auto RetryingClient::LeaveTrace(NodeId node, RetryLimit limit)
+    -> std::optional<Failure> {
+  return RetryEach(client_.WritesThrough(node), limit);
+}
+
+auto RetryingClient::ReadAll(RetryLimit limit, StringMap<std::string>* values)
+    -> std::optional<Failure> {
+  return RetryEach(client_.FinalReads(values), limit);
+}
+
+auto RetryingClient::RewriteAll(RetryLimit limit) -> std::optional<Failure> {
+  return RetryEach(client_.FinalWrites(), limit);
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,62 @@
+// A client before or after the load, which retries its requests.
+#ifndef WR_SIM_HARNESS_WORKLOADS_RETRYING_CLIENT_H_
+#define WR_SIM_HARNESS_WORKLOADS_RETRYING_CLIENT_H_
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "sim/harness/workloads/client.h"
+#include "sim/world/core/node_runtime.h"
+
+namespace wringer::sim {
+
+// A request is given up when it reaches one of these limits.
+struct RetryLimit {
+  int attempts = 0;
+  Nanos time = 60 * kSecond;
+};
+
+// Every function may yield, and must run on a fiber of `runtime`.
+class RetryingClient {
+ public:
+  // A request that failed in every attempt.
+  struct Failure {
+    Unanswered request;
+    bool refused = false;  // the last attempt certainly had no effect
+    bool prompt = false;   // every attempt failed too quickly for a timeout
+  };
+
+  // Both must outlive this object.
+  RetryingClient(NodeRuntime* runtime, Client* client)
+      : runtime_(*runtime), client_(*client) {}
+
+  // Pauses, prepares the store, and tries a first request.
+  absl::Status Prepare(Request request);
+  // Makes the request of `kind` `calls` times, for at most 60 s.
+  NodeSample Sample(const NodeSample& kind, int calls, Nanos pause);
+
+  // These retry each request, and return the first that never succeeds.
+  std::optional<Failure> Ping(Request request, RetryLimit limit);
+  std::optional<Failure> LeaveTrace(NodeId node, RetryLimit limit);
+  std::optional<Failure> ReadAll(RetryLimit limit,
+                                 StringMap<std::string>* values);
+  std::optional<Failure> RewriteAll(RetryLimit limit);
+
+  // How many requests have returned, recorded or not.
+  std::uint64_t progress() const { return progress_; }
+
+ private:
+  std::optional<Failure> Retry(const FinalRequest& request, RetryLimit limit);
+  std::optional<Failure> RetryEach(const std::vector<FinalRequest>& requests,
+                                   RetryLimit limit);
+  Nanos now() const { return runtime_.world()->now(); }
+
+  NodeRuntime& runtime_;
+  Client& client_;
+  std::uint64_t progress_ = 0;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_WORKLOADS_RETRYING_CLIENT_H_
