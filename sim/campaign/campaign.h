@@ -37,7 +37,7 @@
 #include "sim/campaign/run_record.h"
 #include "sim/campaign/seed_plan.h"
 #include "sim/campaign/tally.h"
-#include "sim/campaign/worker_pool.h"
+#include "sim/triage/worker_pool.h"
 
 namespace wringer::sim {
 

@@ -2,7 +2,7 @@
 // equal for all runs that show the same bug and differs between bugs.
 //
 // The fingerprint is made of the violation, the rule that was broken first, and
-// what sim/verdict/signature.h knows about the cause. It never contains times,
+// what sim/triage/signature.h knows about the cause. It never contains times,
 // node numbers, keys, seeds or line numbers, because these differ between runs
 // and between builds.
 #ifndef WR_SIM_CAMPAIGN_FINGERPRINT_H_
@@ -11,7 +11,7 @@
 #include <string>
 
 #include "engine/base/slice.h"
-#include "sim/campaign/worker_pool.h"
+#include "sim/triage/worker_pool.h"
 
 namespace wringer::sim {
 

@@ -84,7 +84,7 @@ struct RunRecord {
   std::string rule;
   std::string role;
   std::string phase;
-  std::string message;  // see sim/verdict/signature.h
+  std::string message;  // see sim/triage/signature.h
   std::string circumstance;
   std::uint64_t severity = 0;  // SeverityOf; 0 unless failed
   std::string summary;

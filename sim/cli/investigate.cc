@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "sim/campaign/worker_pool.h"
+#include "sim/triage/worker_pool.h"
 #include "sim/cli/terminal.h"
 #include "sim/harness/system/runs_on_host.h"
 

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "sim/explain/causes.h"
+#include "sim/triage/causes.h"
 
 namespace wringer::cli {
 

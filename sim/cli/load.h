@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "sim/campaign/sweep/files.h"
+#include "sim/triage/files.h"
 #include "sim/cli/commands.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/scenario.h"

@@ -16,7 +16,7 @@
 #include "sim/cli/command_line.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/errors.h"
-#include "sim/cli/finding_folder.h"
+#include "sim/explain/finding.h"
 #include "sim/cli/help_texts.h"
 #include "sim/cli/hints.h"
 #include "sim/cli/terminal.h"

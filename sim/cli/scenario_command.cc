@@ -12,7 +12,7 @@
 #include "engine/base/suggest.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/gallery.h"
-#include "sim/campaign/materialise.h"
+#include "sim/triage/materialise.h"
 #include "sim/campaign/sweep/generated_run.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/errors.h"

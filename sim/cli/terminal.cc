@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "reports/history/utf8.h"
-#include "sim/campaign/worker_pool.h"
+#include "sim/triage/worker_pool.h"
 #include "sim/cli/errors.h"
 
 namespace wringer::cli {

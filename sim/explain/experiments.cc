@@ -11,7 +11,7 @@
 #include "reports/report/from_history.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/verdict/judge.h"
-#include "sim/verdict/signature.h"
+#include "sim/triage/signature.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::sim {

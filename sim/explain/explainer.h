@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "reports/report/run_report.h"
-#include "sim/explain/judged_run.h"
+#include "sim/verdict/judged_run.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::sim {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "sim/campaign/fingerprint.h"
 #include "sim/explain/verdict_words.h"
-#include "sim/verdict/signature.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::sim {
 namespace {

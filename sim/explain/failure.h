@@ -7,10 +7,10 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/campaign/capsule.h"
-#include "sim/campaign/shrink/prober.h"
-#include "sim/campaign/worker_pool.h"
-#include "sim/explain/judged_run.h"
+#include "sim/triage/capsule.h"
+#include "sim/triage/prober.h"
+#include "sim/triage/worker_pool.h"
+#include "sim/verdict/judged_run.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::sim {

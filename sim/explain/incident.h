@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "sim/explain/judged_run.h"
+#include "sim/verdict/judged_run.h"
 
 namespace wringer::sim {
 

@@ -3,7 +3,7 @@
 #define WR_SIM_EXPLAIN_SERVICE_LEVEL_WORDS_H_
 
 #include "reports/report/run_report.h"
-#include "sim/explain/judged_run.h"
+#include "sim/verdict/judged_run.h"
 
 namespace wringer::sim {
 

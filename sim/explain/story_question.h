@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "sim/explain/causes.h"
+#include "sim/triage/causes.h"
 #include "sim/harness/record/story_recorder.h"
 
 namespace wringer::sim {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "reports/report/run_report.h"
-#include "sim/explain/judged_run.h"
+#include "sim/verdict/judged_run.h"
 
 namespace wringer::sim {
 

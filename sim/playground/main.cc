@@ -21,7 +21,7 @@
 #include "absl/strings/str_replace.h"
 #include "reports/render/html.h"
 #include "reports/render/run_text.h"
-#include "sim/explain/causes.h"
+#include "sim/triage/causes.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/report/run_report_of.h"

@@ -13,7 +13,7 @@
 #include "sim/verdict/expectations.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/safety_rules.h"
-#include "sim/verdict/signature.h"
+#include "sim/triage/signature.h"
 #include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {

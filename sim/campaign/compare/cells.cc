@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
-#include "sim/campaign/sweep/files.h"
+#include "sim/triage/files.h"
 #include "sim/harness/system/system.h"
 
 namespace wringer::sim {

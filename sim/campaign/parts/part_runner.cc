@@ -19,7 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/posix/subprocess.h"
-#include "sim/campaign/worker_pool.h"
+#include "sim/triage/worker_pool.h"
 
 namespace wringer::sim {
 namespace {

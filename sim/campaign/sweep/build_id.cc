@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "engine/base/hash.h"
-#include "sim/campaign/sweep/files.h"
+#include "sim/triage/files.h"
 #include "sim/explain/report/program.h"
 
 namespace wringer::sim {

@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "sim/campaign/sweep/files.h"
+#include "sim/triage/files.h"
 #include "sim/campaign/sweep/generated_run.h"
-#include "sim/campaign/worker_pool.h"
+#include "sim/triage/worker_pool.h"
 #include "sim/explain/report/program.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_folder.h"

@@ -6,7 +6,7 @@
 #include "engine/base/marks.h"
 #include "sim/campaign/sweep/drawn_run.h"
 #include "sim/campaign/sweep/generated_run.h"
-#include "sim/explain/run_and_judge.h"
+#include "sim/campaign/run_and_judge.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
 

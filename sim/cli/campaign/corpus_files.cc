@@ -13,7 +13,7 @@
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/explain/run_and_judge.h"
+#include "sim/campaign/run_and_judge.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 

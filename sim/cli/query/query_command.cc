@@ -11,7 +11,7 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/query/query_text.h"
-#include "sim/cli/run/wall_limit.h"
+#include "sim/triage/execute.h"
 #include "sim/cli/terminal.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/names.h"

@@ -29,7 +29,7 @@
 #include "sim/explain/report/observations.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/stories.h"
-#include "sim/explain/run_and_judge.h"
+#include "sim/campaign/run_and_judge.h"
 #include "sim/explain/slow_periods.h"
 #include "sim/explain/story_question.h"
 #include "sim/harness/record/recorders.h"
@@ -37,7 +37,7 @@
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/judge.h"
-#include "sim/verdict/signature.h"
+#include "sim/triage/signature.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {

@@ -12,7 +12,7 @@
 #include "sim/cli/investigate.h"
 #include "sim/cli/load.h"
 #include "sim/cli/run/trace_options.h"
-#include "sim/cli/run/wall_limit.h"
+#include "sim/triage/execute.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/report/run_report_of.h"

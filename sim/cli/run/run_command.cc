@@ -3,9 +3,9 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "sim/campaign/worker_pool.h"
+#include "sim/triage/worker_pool.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/finding_folder.h"
+#include "sim/explain/finding.h"
 #include "sim/cli/investigate.h"
 #include "sim/cli/run/guest_debugging.h"
 #include "sim/cli/run/one_run.h"

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "reports/history/json_writer.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/divergence_report.h"
+#include "sim/explain/divergence_report.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"

@@ -18,12 +18,12 @@
 #include "sim/campaign/fingerprint.h"
 #include "sim/campaign/score/score_board.h"
 #include "sim/campaign/sweep/host.h"
-#include "sim/campaign/worker_pool.h"
+#include "sim/triage/worker_pool.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/score/score_text.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/explain/run_and_judge.h"
+#include "sim/campaign/run_and_judge.h"
 
 namespace wringer::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
 #include "engine/posix/subprocess.h"
-#include "sim/campaign/sweep/files.h"
+#include "sim/triage/files.h"
 #include "sim/cli/services.h"
 #include "sim/cli/start/start_date.h"
 #include "sim/cli/terminal.h"

@@ -11,7 +11,7 @@
 #include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "engine/base/suggest.h"
-#include "sim/campaign/sweep/files.h"
+#include "sim/triage/files.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/start/embedded_files.h"
 #include "sim/cli/start/start_date.h"

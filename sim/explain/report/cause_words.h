@@ -1,4 +1,4 @@
-// The results of the experiments (sim/explain/causes.h) in words, for pages and
+// The results of the experiments (sim/triage/causes.h) in words, for pages and
 // for the terminal.
 #ifndef WR_SIM_EXPLAIN_REPORT_CAUSE_WORDS_H_
 #define WR_SIM_EXPLAIN_REPORT_CAUSE_WORDS_H_
@@ -7,7 +7,7 @@
 
 #include "reports/render/style.h"
 #include "reports/report/run_report.h"
-#include "sim/explain/causes.h"
+#include "sim/triage/causes.h"
 
 namespace wringer::sim {
 

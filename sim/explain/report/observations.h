@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "reports/report/run_report.h"
-#include "sim/explain/causes.h"
+#include "sim/triage/causes.h"
 #include "sim/explain/incident.h"
-#include "sim/explain/judged_run.h"
+#include "sim/verdict/judged_run.h"
 #include "sim/harness/run_observer.h"
 
 namespace wringer::sim {

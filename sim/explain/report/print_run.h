@@ -10,14 +10,14 @@
 #include "reports/render/style.h"
 #include "reports/report/figures.h"
 #include "reports/report/run_report.h"
-#include "sim/explain/judged_run.h"
+#include "sim/verdict/judged_run.h"
 #include "sim/explain/report/exit_code.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::sim {
-struct Causes;  // sim/explain/causes.h
+struct Causes;  // sim/triage/causes.h
 }
 
 namespace wringer::sim {

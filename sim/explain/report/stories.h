@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "reports/report/run_report.h"
-#include "sim/explain/causes.h"
+#include "sim/triage/causes.h"
 #include "sim/harness/record/story_recorder.h"
 
 namespace wringer::sim {

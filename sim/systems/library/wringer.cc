@@ -12,9 +12,9 @@
 #include "sim/campaign/sweep/generated_run.h"
 #include "sim/cli/command_line.h"
 #include "sim/explain/report/program.h"
-#include "sim/explain/run_and_judge.h"
+#include "sim/campaign/run_and_judge.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "sim/systems/library/serve.h"
+#include "sim/cli/library/serve.h"
 #include "sim/systems/library/simulated.h"
 
 namespace wringer {

@@ -1,4 +1,4 @@
-#include "sim/campaign/capsule.h"
+#include "sim/triage/capsule.h"
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // Tests the algorithm alone, with known predicates.
-#include "sim/campaign/shrink/ddmin.h"
+#include "sim/triage/shrink/ddmin.h"
 
 #include <algorithm>
 #include <set>

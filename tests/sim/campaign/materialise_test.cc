@@ -1,9 +1,9 @@
-#include "sim/campaign/materialise.h"
+#include "sim/triage/materialise.h"
 
 #include <string>
 
 #include "gtest/gtest.h"
-#include "sim/campaign/shrink/settings_list.h"
+#include "sim/triage/shrink/settings_list.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/systems/kv/scenario/kv_spec.h"

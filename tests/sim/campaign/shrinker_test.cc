@@ -1,6 +1,6 @@
 // Tests the passes with a fake prober that knows what the failure needs.
 // Nothing is simulated.
-#include "sim/campaign/shrink/shrinker.h"
+#include "sim/triage/shrink/shrinker.h"
 
 #include <algorithm>
 #include <functional>
@@ -9,9 +9,9 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
-#include "sim/campaign/shrink/edits.h"
-#include "sim/campaign/shrink/parallel_prober.h"
-#include "sim/campaign/shrink/ranges.h"
+#include "sim/triage/shrink/edits.h"
+#include "sim/triage/reruns.h"
+#include "sim/triage/shrink/ranges.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"

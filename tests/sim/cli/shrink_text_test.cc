@@ -1,4 +1,4 @@
-#include "sim/cli/reproduce/shrink_text.h"
+#include "sim/explain/shrink_text.h"
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // Tests how a sweep reports the functions that it has reached.
-#include "sim/cli/campaign/sweep_functions.h"
+#include "sim/campaign/report/sweep_functions.h"
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"

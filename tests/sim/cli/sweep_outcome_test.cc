@@ -3,7 +3,7 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
-#include "sim/cli/campaign/sweep_report.h"
+#include "sim/campaign/report/sweep_report.h"
 
 namespace wringer::cli {
 namespace {

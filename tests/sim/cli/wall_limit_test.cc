@@ -1,5 +1,5 @@
 // Tests the limit of the real time of a run.
-#include "sim/cli/run/wall_limit.h"
+#include "sim/triage/execute.h"
 
 #include <signal.h>
 #include <unistd.h>

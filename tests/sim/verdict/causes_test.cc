@@ -1,5 +1,5 @@
 // tests/sim/cli/causes_test.py tests what the experiments find.
-#include "sim/explain/causes.h"
+#include "sim/triage/causes.h"
 
 #include "gtest/gtest.h"
 #include "sim/scenario/file/scenario_file.h"

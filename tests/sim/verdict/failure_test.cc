@@ -5,7 +5,7 @@
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
 #include "sim/campaign/fingerprint.h"
-#include "sim/explain/run_and_judge.h"
+#include "sim/campaign/run_and_judge.h"
 
 namespace wringer::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include "gtest/gtest.h"
 #include "sim/harness/logs/crash_message.h"
 #include "sim/harness/logs/log_summary.h"
-#include "sim/verdict/signature.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::sim {
 namespace {

@@ -1,0 +1,46 @@
+// Executes and judges one run and returns its record. Called in worker
+// processes.
+#ifndef WR_SIM_CAMPAIGN_RUN_AND_JUDGE_H_
+#define WR_SIM_CAMPAIGN_RUN_AND_JUDGE_H_
+
+#include <cstdint>
+#include <string>
+
+#include "sim/campaign/run_record.h"
+#include "sim/explain/verdict_words.h"
+#include "sim/harness/run.h"
+#include "sim/scenario/scenario.h"
+#include "sim/verdict/judge.h"
+
+namespace wringer::sim {
+
+// In RunRecord::checks, this begins the name of an invariant that must be true
+// in some run.
+inline constexpr Slice kSometimesPrefix = "sometimes: ";
+
+struct OneRun {
+  const Scenario& scenario;
+  std::uint64_t seed = 0;
+  // The command that repeats the run; printed when a WR_CHECK fails.
+  std::string replay;
+  // If true, a run that misses a mark or a step does not fail, and a run that
+  // tested nothing is not inconclusive, because other runs of the sweep may
+  // reach the mark or test something. RunRecord::untested says if the run
+  // tested nothing.
+  bool marks_over_all = false;
+  fiber::StackReserve* stacks = nullptr;  // reused between runs; may be null
+  // If set, RunRecord::new_functions is filled in for systems whose nodes are
+  // programs. See RunsOnHost::MeasureCoverage.
+  OwnPart* coverage = nullptr;
+};
+
+// The record of a run that could not start. It is no failure of the system.
+RunRecord RecordOfNoRun(Slice why);
+
+// Leaves the record's scenario, identity, seed, build and environment for the
+// caller to fill in.
+RunRecord RunAndJudge(const OneRun& run);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_CAMPAIGN_RUN_AND_JUDGE_H_

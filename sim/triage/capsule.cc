@@ -1,0 +1,120 @@
+#include "sim/triage/capsule.h"
+
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "sim/triage/materialise.h"
+#include "sim/harness/system/runs_on_host.h"
+
+namespace wringer::sim {
+namespace {
+
+std::string Hex(std::uint64_t digest) {
+  return absl::StrFormat("%016x", digest);
+}
+
+bool ParseHex(const std::string& text, std::uint64_t* digest) {
+  return text.size() == 16 && absl::SimpleHexAtoi(text, digest);
+}
+
+std::vector<std::string> Checkpoints(const std::vector<DigestMark>& marks) {
+  const std::size_t every =
+      (marks.size() + kMaxCheckpoints - 1) / kMaxCheckpoints;
+  std::vector<std::string> out;
+  for (std::size_t i = 0; i < marks.size(); ++i) {
+    if ((i + 1) % every != 0) continue;
+    out.push_back(absl::StrCat(marks[i].event_number, ".", marks[i].at, ".",
+                               Hex(marks[i].digest)));
+  }
+  return out;
+}
+
+}  // namespace
+
+Scenario MakeCapsule(const Scenario& scenario, const RunResult& result,
+                     const CapsuleVerdict& verdict, const std::string& build) {
+  Scenario capsule = WithPlannedFaults(scenario, result.seed);
+  capsule.matrix.reset();
+  capsule.capsule = CapsuleSpec{
+      .format = 1,
+      .build = build,
+      .faults = capsule.faults.timeline.size(),
+      .operations = capsule.workload.script.size(),
+      .digest = Hex(result.digest),
+      .events = result.events,
+      .violation = verdict.violation,
+      .fingerprint = verdict.fingerprint,
+      .summary = verdict.summary,
+      .at = verdict.at,
+      .checkpoints = Checkpoints(result.digest_marks),
+  };
+  if (const RunsOnHost* host = HostSystemOf(scenario)) {
+    host->NoteHost(result, &capsule);
+  }
+  return capsule;
+}
+
+absl::Status CheckWhole(const Scenario& scenario) {
+  const CapsuleSpec& capsule = *scenario.capsule;
+  const auto check = [](Slice what, const std::optional<std::uint64_t>& had,
+                        std::size_t has) {
+    if (!had || *had == has) return absl::OkStatus();
+    return absl::DataLossError(
+        absl::StrCat("the capsule is incomplete: it had ", *had, " ", what,
+                     ", and the file has ", has));
+  };
+  const absl::Status faults =
+      check("faults", capsule.faults, scenario.faults.timeline.size());
+  return faults.ok() ? check("operations", capsule.operations,
+                             scenario.workload.script.size())
+                     : faults;
+}
+
+absl::StatusOr<DigestTrail> TrailOf(const CapsuleSpec& capsule) {
+  DigestTrail trail;
+  trail.events_run = capsule.events;
+  if (!ParseHex(capsule.digest, &trail.digest)) {
+    return absl::InvalidArgumentError("capsule.digest is not 16 hex digits");
+  }
+  for (const std::string& text : capsule.checkpoints) {
+    const std::vector<std::string> fields = absl::StrSplit(text, '.');
+    DigestMark mark;
+    if (fields.size() != 3 ||
+        !absl::SimpleAtoi(fields[0], &mark.event_number) ||
+        !absl::SimpleAtoi(fields[1], &mark.at) ||
+        !ParseHex(fields[2], &mark.digest)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "invalid checkpoint \"", text, "\" in capsule.checkpoints"));
+    }
+    trail.marks.push_back(mark);
+  }
+  return trail;
+}
+
+std::optional<EventWindow> FirstDifference(const DigestTrail& capsule,
+                                           const RunResult& run, bool partial) {
+  std::uint64_t agreed = 0;
+  std::size_t i = 0;
+  for (const DigestMark& mark : capsule.marks) {
+    while (i < run.digest_marks.size() &&
+           run.digest_marks[i].event_number < mark.event_number) {
+      ++i;
+    }
+    if (i == run.digest_marks.size()) break;
+    const DigestMark& own = run.digest_marks[i];
+    if (own.event_number != mark.event_number || own.digest != mark.digest) {
+      return EventWindow{agreed, mark.event_number};
+    }
+    agreed = mark.event_number;
+  }
+  if (partial) return std::nullopt;
+  if (run.events == capsule.events_run && run.digest == capsule.digest) {
+    return std::nullopt;
+  }
+  return EventWindow{agreed, std::max(run.events, capsule.events_run)};
+}
+
+}  // namespace wringer::sim

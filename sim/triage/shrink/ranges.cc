@@ -1,0 +1,139 @@
+#include "sim/triage/shrink/ranges.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "engine/settings/units.h"
+#include "sim/harness/system/system.h"
+#include "sim/scenario/names.h"
+
+namespace wringer::sim {
+namespace {
+
+// Distances in milliseconds that are tried before and after the scheduled time.
+constexpr Nanos kDistances[] = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000};
+constexpr std::uint64_t kOtherSeeds = 10;
+
+// The times to try, sorted, including `at`.
+std::vector<Nanos> MomentsAround(Nanos at, Nanos end) {
+  std::vector<Nanos> moments = {at};
+  for (const Nanos distance : kDistances) {
+    const Nanos by = distance * kMillisecond;
+    if (at - by >= 0) moments.push_back(at - by);
+    if (at + by < end) moments.push_back(at + by);
+  }
+  std::sort(moments.begin(), moments.end());
+  // RangeText may report "any later time", so also try the end of the run,
+  // unless the last time is already within a second of it.
+  const Nanos last = end - kMillisecond;
+  if (last - moments.back() > kSecond) moments.push_back(last);
+  return moments;
+}
+
+template <typename Edit>
+TimeRange Probe(const Scenario& scenario, Nanos at, Prober* prober,
+                const Edit& edit) {
+  const std::vector<Nanos> moments = MomentsAround(at, scenario.run.length);
+  std::vector<Scenario> proposals;
+  for (const Nanos moment : moments) {
+    Scenario next = scenario;
+    edit(&next, moment);
+    proposals.push_back(std::move(next));
+  }
+  const std::vector<bool> failing = prober->Failing(proposals);
+  const auto place = static_cast<std::size_t>(
+      std::find(moments.begin(), moments.end(), at) - moments.begin());
+  std::size_t first = place;
+  std::size_t last = place;
+  while (first > 0 && failing[first - 1]) --first;
+  while (last + 1 < moments.size() && failing[last + 1]) ++last;
+  return {.first = moments[first],
+          .last = moments[last],
+          .to_the_end = last + 1 == moments.size() && last > place};
+}
+
+void ProbeValues(const Scenario& scenario, Prober* prober, Tolerance* out) {
+  for (std::size_t i = 0; i < scenario.workload.script.size(); ++i) {
+    const ScriptKind kind = scenario.workload.script[i].kind;
+    std::vector<Scenario> proposals;
+    for (const std::uint64_t size : {8u, 100u, 1000u}) {
+      proposals.push_back(scenario);
+      proposals.back().workload.script[i].value = size;
+    }
+    const bool writes = kind == ScriptKind::kPut || kind == ScriptKind::kCas;
+    const std::vector<bool> failing =
+        writes ? prober->Failing(proposals) : std::vector<bool>{false};
+    if (prober->stopped()) return;
+    out->any_value.push_back(std::all_of(failing.begin(), failing.end(),
+                                         [](bool one) { return one; }));
+  }
+}
+
+void ProbeSeeds(const Scenario& scenario, Prober* prober, Tolerance* out) {
+  std::vector<Scenario> proposals;
+  for (std::uint64_t i = 1; i <= kOtherSeeds; ++i) {
+    proposals.push_back(scenario);
+    proposals.back().seed = scenario.seed.value_or(0) + 1000 + i;
+  }
+  const std::vector<bool> failing = prober->Failing(proposals);
+  if (prober->stopped()) return;
+  out->seeds_tried = kOtherSeeds;
+  out->seeds_failing = static_cast<std::uint64_t>(
+      std::count(failing.begin(), failing.end(), true));
+}
+
+void ProbeEngines(const Scenario& scenario, Prober* prober, Tolerance* out) {
+  for (const auto& [name, next] : SystemOf(scenario).Variants(scenario)) {
+    if (prober->stopped()) return;
+    if (prober->Failing({next})[0]) out->engines.emplace_back(name);
+  }
+}
+
+}  // namespace
+
+// If the time is up or the user stops the search, the measurement in progress
+// is dropped.
+Tolerance ProbeTolerance(const Scenario& scenario, Prober* prober) {
+  Tolerance out;
+  const auto add = [prober](std::vector<TimeRange>* ranges, TimeRange range) {
+    if (!prober->stopped()) ranges->push_back(range);
+    return !prober->stopped();
+  };
+  for (std::size_t i = 0; i < scenario.faults.timeline.size(); ++i) {
+    const FaultTrigger& trigger = scenario.faults.timeline[i].trigger;
+    if (trigger.kind != FaultTrigger::Kind::kAt) {
+      out.faults.push_back({});
+      continue;
+    }
+    const auto edit = [i](Scenario* next, Nanos at) {
+      next->faults.timeline[i].trigger.at = at;
+    };
+    const TimeRange range = Probe(scenario, trigger.at, prober, edit);
+    if (!add(&out.faults, range)) return out;
+  }
+  for (std::size_t i = 0; i < scenario.workload.script.size(); ++i) {
+    const auto edit = [i](Scenario* next, Nanos at) {
+      next->workload.script[i].at = at;
+    };
+    const Nanos at = scenario.workload.script[i].at;
+    if (!add(&out.operations, Probe(scenario, at, prober, edit))) return out;
+  }
+  ProbeValues(scenario, prober, &out);
+  ProbeSeeds(scenario, prober, &out);
+  ProbeEngines(scenario, prober, &out);
+  return out;
+}
+
+std::string RangeText(const TimeRange& range, Nanos written) {
+  const bool earlier = range.first < written;
+  if (range.to_the_end) {
+    return earlier ? absl::StrCat("also fails at any time from ",
+                                  DurationText(range.first))
+                   : "also fails at any later time";
+  }
+  if (!earlier && range.last <= written) return "fails only at this exact time";
+  return absl::StrCat("also fails at any time in ", DurationText(range.first),
+                      "..", DurationText(range.last));
+}
+
+}  // namespace wringer::sim

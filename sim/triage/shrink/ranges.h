@@ -1,0 +1,43 @@
+// Measures which values of a shrunk scenario matter. It varies each fault, each
+// operation and the seed, and checks whether the failure remains.
+#ifndef WR_SIM_TRIAGE_SHRINK_RANGES_H_
+#define WR_SIM_TRIAGE_SHRINK_RANGES_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/triage/prober.h"
+#include "sim/scenario/scenario.h"
+
+namespace wringer::sim {
+
+// The range around the scheduled time in which every tried time still fails.
+struct TimeRange {
+  Nanos first = 0;
+  Nanos last = 0;
+  bool to_the_end = false;  // `last` is the latest time that was tried
+};
+
+struct Tolerance {
+  std::vector<TimeRange> faults;      // by index in the timeline
+  std::vector<TimeRange> operations;  // by index in the script
+  // By index in the script: true if the failure remained with every value size.
+  std::vector<bool> any_value;
+  std::uint64_t seeds_tried = 0;
+  std::uint64_t seeds_failing = 0;
+  // Other storage engines with which the scenario fails as well.
+  std::vector<std::string> engines;
+};
+
+// For each fault and operation, runs about twenty variants of the scenario.
+// They move its time by up to one second, or to the end of the run. If `prober`
+// stops, returns what is known so far.
+Tolerance ProbeTolerance(const Scenario& scenario, Prober* prober);
+
+// Examples: "any time in 112ms..131ms", "any later time", "to the millisecond".
+std::string RangeText(const TimeRange& range, Nanos written);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_TRIAGE_SHRINK_RANGES_H_

@@ -1,0 +1,80 @@
+#include "sim/triage/shrink/settings_list.h"
+
+#include <string_view>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "sim/harness/system/system.h"
+#include "sim/scenario/file/scenario_file.h"
+#include "sim/scenario/names.h"
+#include "sim/scenario/schema/schema.h"
+
+namespace wringer::sim {
+namespace {
+
+// Tables that do not describe the system or its world.
+constexpr std::string_view kOtherTables[] = {"run", "faults", "expect"};
+// Settings that have shrinking passes of their own, or must not change.
+constexpr std::string_view kKept[] = {
+    "replication.model",  "cluster.nodes",       "workload.clients",
+    "workload.script_of", "workload.keys.count", "workload.operations",
+    "cluster.zones"};
+
+void Walk(const Table& table, const void* object, const void* standard,
+          const std::string& path, std::vector<ChangedSetting>* out) {
+  for (const Field& field : table.fields) {
+    const std::string at = absl::StrCat(path, ".", field.key);
+    if (absl::c_linear_search(kKept, at)) continue;
+    if (field.form == Field::Form::kTable) {
+      const void* inner = field.find(object);
+      const void* other = field.find(standard);
+      if (inner != nullptr && other != nullptr) {
+        Walk(field.table(), inner, other, at, out);
+      }
+    } else if (field.form == Field::Form::kValue) {
+      const auto value = field.write(object);
+      const auto usual = field.write(standard);
+      if (!field.required && value && usual && *value != *usual) {
+        out->push_back({at, *value, *usual});
+      }
+    }
+  }
+}
+
+}  // namespace
+
+Scenario WithoutUnusedOptions(const Scenario& scenario) {
+  std::vector<ChangedSetting> unused = ChangedSettings(scenario);
+  std::erase_if(unused, [&scenario](const ChangedSetting& setting) {
+    return !SystemOf(scenario).IsUnused(scenario, setting.path);
+  });
+  return WithDefaults(scenario, unused).value_or(scenario);
+}
+
+std::vector<ChangedSetting> ChangedSettings(const Scenario& scenario) {
+  std::vector<ChangedSetting> out;
+  const Table& top = SystemOf(scenario).table();
+  const void* standard = top.defaults();
+  for (const Field& field : top.fields) {
+    const std::string_view key(field.key.data(), field.key.size());
+    if (field.form != Field::Form::kTable ||
+        absl::c_linear_search(kOtherTables, key))
+      continue;
+    const void* usual = field.find(standard);  // null for an optional table
+    if (usual == nullptr) continue;
+    Walk(field.table(), field.find(&scenario), usual, std::string(key), &out);
+  }
+  return out;
+}
+
+std::optional<Scenario> WithDefaults(const Scenario& scenario,
+                                     const std::vector<ChangedSetting>& which) {
+  ParseOptions options;
+  for (const ChangedSetting& setting : which) {
+    options.settings.push_back(
+        absl::StrCat(setting.path, "=", setting.standard));
+  }
+  return ParseScenario(DumpScenario(scenario), "proposal", options).scenario;
+}
+
+}  // namespace wringer::sim
