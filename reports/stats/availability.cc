@@ -17,7 +17,7 @@ constexpr std::int64_t kMinPatience = 50 * kMillisecond;
 constexpr std::int64_t kMaxPatience = 1000 * kMillisecond;
 
 // A median is used only if it has this many answers. With fewer, the fastest
-// answer is used, which no outage can distort.
+// answer is used.
 constexpr std::size_t kMinAnswers = 8;
 constexpr std::size_t kMinAnswersForFastest = 3;
 
@@ -29,24 +29,66 @@ std::int64_t MedianOf(std::vector<std::int64_t>* values) {
   return *median;
 }
 
-// Faults and the start of the cluster delay calls, so only the calls between
-// the first answer and the first fault show the usual latency.
+// The union of `times`, as disjoint and sorted intervals.
+std::vector<Interval> Joined(std::vector<Interval> times) {
+  SortBy(times, &Interval::from_ns);
+  std::vector<Interval> joined;
+  for (const Interval& next : times) {
+    if (!joined.empty() && next.from_ns <= joined.back().to_ns) {
+      joined.back().to_ns = std::max(joined.back().to_ns, next.to_ns);
+    } else {
+      joined.push_back(next);
+    }
+  }
+  return joined;
+}
+
+// The times in which calls may be slower than usual: from the start of the
+// cluster or of a fault until the first answer after its end. A fault that is
+// active from the first call to the end of the load is part of the usual
+// conditions. `answers` are sorted times.
+std::vector<Interval> DisturbedTimes(const std::vector<FaultWindow>& faults,
+                                     const std::vector<std::int64_t>& answers,
+                                     const Interval& load) {
+  const auto recovered = [&answers](std::int64_t ns) {
+    const auto answer = absl::c_lower_bound(answers, ns);
+    return answer == answers.end() ? kNeverNs : *answer - 1;
+  };
+  std::vector<Interval> times = {{load.from_ns, recovered(load.from_ns)},
+                                 {load.to_ns, kNeverNs}};
+  for (const FaultWindow& fault : faults) {
+    if (fault.effective &&
+        (fault.start_ns > load.from_ns || fault.stop_ns < load.to_ns)) {
+      times.push_back({fault.start_ns, recovered(fault.stop_ns)});
+    }
+  }
+  return Joined(std::move(times));
+}
+
+// See Service::patience().
 std::int64_t PatienceOf(const std::vector<ClientCall>& calls,
-                        std::int64_t first_fault) {
+                        const std::vector<FaultWindow>& faults,
+                        const Interval& load) {
   struct Answers {
-    std::vector<std::int64_t> undisturbed;
+    std::vector<std::int64_t> before_faults;
     std::size_t count = 0;
     std::int64_t fastest = kNeverNs;
+    bool any_undisturbed = false;
 
     std::int64_t Usual() {
-      return undisturbed.size() < kMinAnswers ? fastest
-                                              : MedianOf(&undisturbed);
+      if (before_faults.size() >= kMinAnswers) return MedianOf(&before_faults);
+      return any_undisturbed ? fastest : 0;
     }
   };
-  std::int64_t first_answer = kNeverNs;
+  std::vector<std::int64_t> returns;
   for (const ClientCall& call : calls) {
-    if (call.outcome != Outcome::kOk) continue;
-    first_answer = std::min(first_answer, call.return_ns);
+    if (call.outcome == Outcome::kOk) returns.push_back(call.return_ns);
+  }
+  absl::c_sort(returns);
+  const std::vector<Interval> disturbed = DisturbedTimes(faults, returns, load);
+  std::int64_t first_fault = kNeverNs;
+  for (const FaultWindow& fault : faults) {
+    if (fault.effective) first_fault = std::min(first_fault, fault.start_ns);
   }
   Answers all;
   std::map<std::uint32_t, Answers> by_client;
@@ -56,8 +98,11 @@ std::int64_t PatienceOf(const std::vector<ClientCall>& calls,
     for (Answers* answers : {&all, &by_client[call.client]}) {
       ++answers->count;
       answers->fastest = std::min(answers->fastest, latency);
-      if (call.call_ns >= first_answer && call.return_ns <= first_fault) {
-        answers->undisturbed.push_back(latency);
+      answers->any_undisturbed =
+          answers->any_undisturbed ||
+          !Touches(disturbed, {call.call_ns, call.return_ns});
+      if (call.call_ns >= returns.front() && call.return_ns <= first_fault) {
+        answers->before_faults.push_back(latency);
       }
     }
   }
@@ -104,8 +149,8 @@ std::uint32_t Tally::OkPerMillion() const {
 }
 
 Service::Service(std::vector<ClientCall> calls, const LoadSpan& load,
-                 std::int64_t first_fault)
-    : calls_(std::move(calls)), patience_(PatienceOf(calls_, first_fault)) {
+                 const std::vector<FaultWindow>& faults)
+    : calls_(std::move(calls)), patience_(kMinPatience) {
   SortBy(calls_, [](const ClientCall& call) {
     return std::tuple(call.call_ns, call.return_ns, call.outcome);
   });
@@ -118,6 +163,7 @@ Service::Service(std::vector<ClientCall> calls, const LoadSpan& load,
       asked_.to_ns = std::max(asked_.to_ns, call.return_ns);
     }
   }
+  patience_ = PatienceOf(calls_, faults, asked_);
   ok_before_.reserve(calls_.size() + 1);
   ok_before_.push_back(0);
   for (const ClientCall& call : calls_) {
@@ -364,10 +410,10 @@ std::vector<ServedStream> MeasureService(const History& history,
   }
   std::vector<ServedStream> streams;
   for (auto& [stream, its_calls] : calls) {
-    streams.push_back({.group = stream.first,
-                       .reads = stream.second,
-                       .service = Service(std::move(its_calls), load,
-                                          FirstFaultOf(history))});
+    streams.push_back(
+        {.group = stream.first,
+         .reads = stream.second,
+         .service = Service(std::move(its_calls), load, history.faults())});
   }
   for (std::size_t i = 1; i < streams.size(); ++i) {
     if (streams[i - 1].group != streams[i].group) continue;
@@ -376,29 +422,12 @@ std::vector<ServedStream> MeasureService(const History& history,
   return streams;
 }
 
-std::int64_t FirstFaultOf(const History& history) {
-  std::int64_t first = kNeverNs;
-  for (const FaultWindow& fault : history.faults()) {
-    if (fault.effective) first = std::min(first, fault.start_ns);
-  }
-  return first;
-}
-
 std::vector<Interval> FaultTimes(const History& history) {
   std::vector<Interval> times;
   for (const FaultWindow& fault : history.faults()) {
     if (fault.effective) times.push_back({fault.start_ns, fault.stop_ns});
   }
-  SortBy(times, &Interval::from_ns);
-  std::vector<Interval> joined;
-  for (const Interval& next : times) {
-    if (!joined.empty() && next.from_ns <= joined.back().to_ns) {
-      joined.back().to_ns = std::max(joined.back().to_ns, next.to_ns);
-    } else {
-      joined.push_back(next);
-    }
-  }
-  return joined;
+  return Joined(std::move(times));
 }
 
 void Latency::Add(const ClientCall& call, std::int64_t end_ns) {

@@ -80,9 +80,8 @@ class Service {
  public:
   // `calls` is everything that was called during the load. `load.to` may be
   // kNeverNs: then the load ends with the last call or answer.
-  // `first_fault`: see FirstFaultOf.
   Service(std::vector<ClientCall> calls, const LoadSpan& load,
-          std::int64_t first_fault = kNeverNs);
+          const std::vector<FaultWindow>& faults = {});
 
   // Call this on the writes of a group. Adds the outages of the group's `reads`
   // in which no write succeeded.
@@ -97,7 +96,8 @@ class Service {
   // A wait that is longer than this is an outage. The limit is three times the
   // median latency of the slowest client before the first fault, at least 50 ms
   // and at most 1 s. It depends on latency because a distant client waits long
-  // for every answer.
+  // for every answer. If a client has few answers before the first fault, its
+  // fastest one counts, unless faults may have delayed them all.
   std::int64_t patience() const { return patience_; }
   // The interval from the first call to the end of the load.
   const Interval& asked() const { return asked_; }
@@ -171,9 +171,6 @@ using GroupOf = std::function<std::uint32_t(KeyId key, std::int64_t ns)>;
 std::vector<ServedStream> MeasureService(const History& history,
                                          const LoadSpan& load = {},
                                          const GroupOf& group_of = nullptr);
-
-// When the first effective fault began; kNeverNs if there was none.
-std::int64_t FirstFaultOf(const History& history);
 
 // Returns the intervals in which an effective fault was active, disjoint and
 // sorted.

@@ -38,6 +38,21 @@ struct Worst {
   const reports::ServedStream* stream = nullptr;
 };
 
+// Lets each fault of the load begin earlier, because the calls just before a
+// fault are still in flight when it begins.
+std::vector<reports::Interval> WithCallsInFlight(
+    std::vector<reports::Interval> faults, const reports::Service& service) {
+  Nanos previous_end = 0;
+  for (reports::Interval& fault : faults) {
+    if (fault.from_ns < service.asked().to_ns) {
+      fault.from_ns =
+          std::max(fault.from_ns - service.patience(), previous_end);
+    }
+    previous_end = fault.to_ns;
+  }
+  return faults;
+}
+
 // The availability over all the time between the faults.
 std::optional<reports::Service::Window> OverTimesWithout(
     const reports::Service& service,
@@ -47,8 +62,6 @@ std::optional<reports::Service::Window> OverTimesWithout(
   std::uint64_t judged = 0;
   for (reports::Interval time : TimesWithout(faults, load.to_ns)) {
     time.from_ns = std::max(time.from_ns, load.from_ns);
-    // Calls just before a fault are still in flight when it begins.
-    if (time.to_ns < load.to_ns) time.to_ns -= service.patience();
     if (time.length() <= 0) continue;
     const auto share = service.Available(time, /*by_client=*/false);
     if (!share) continue;
@@ -62,12 +75,13 @@ std::optional<reports::Service::Window> OverTimesWithout(
 
 Worst WorstOf(const Streams& streams, const AvailabilitySpec& spec,
               const RunResult& result) {
-  const auto without = spec.outside_faults ? reports::FaultTimes(result.history)
-                                           : std::vector<reports::Interval>{};
+  const auto faults = spec.outside_faults ? reports::FaultTimes(result.history)
+                                          : std::vector<reports::Interval>{};
   // After a fault, a single client may still wait for its timeout.
   const bool by_client = !spec.outside_faults;
   Worst worst;
   for (const reports::ServedStream& stream : streams.all()) {
+    const auto without = WithCallsInFlight(faults, stream.service);
     const auto window = !spec.window && spec.outside_faults
                             ? OverTimesWithout(stream.service, without)
                             : stream.service.Worst(spec.window.value_or(kNever),

@@ -55,12 +55,11 @@ Streams::Streams(const RunResult& result, Nanos end)
     add(scan, /*reads=*/true, FirstGroupOf(scan));
   }
   for (auto& [key, calls] : spanning) {
-    all_.push_back(
-        {.group = key.second,
-         .reads = key.first,
-         .service = reports::Service(std::move(calls), load,
-                                     reports::FirstFaultOf(result.history)),
-         .spanning = true});
+    all_.push_back({.group = key.second,
+                    .reads = key.first,
+                    .service = reports::Service(std::move(calls), load,
+                                                result.history.faults()),
+                    .spanning = true});
   }
 }
 
