@@ -33,6 +33,15 @@ class ConfigInjector : public Injector {
   void End() override {}
   bool refused() const override { return done_ == 0 && !reached_; }
 
+  bool partly_refused() const override { return retry_ != nullptr; }
+  bool happened() const override { return reached_; }
+
+  void Retry() override {
+    CommandResult result = retry_();
+    if (result.done) absl::StrAppend(&told_, "; then ", result.text);
+    retry_ = std::move(result.retry);
+  }
+
   bool CheckGoal() override {
     if (!reached_) {
       reached_ = goals_.empty() ? done_ > 0
@@ -45,8 +54,7 @@ class ConfigInjector : public Injector {
 
   FaultEffect effect() const override {
     FaultEffect effect;
-    effect.missed = !reached_;
-    if (happened_ && !happened_()) {
+    if (changed_ && !changed_()) {
       effect.masked = told_ + ", but nothing changed";
     } else if (done_ == 0) {
       effect.masked = told_;
@@ -64,7 +72,8 @@ class ConfigInjector : public Injector {
  private:
   void Note(const CommandResult& result) {
     if (result.done) ++done_;
-    happened_ = result.happened;
+    changed_ = result.happened;
+    retry_ = result.retry;
     if (result.goal_holds) goals_.push_back(result.goal_holds);
     absl::StrAppend(&told_, told_.empty() ? "" : ", ", result.text);
   }
@@ -72,7 +81,8 @@ class ConfigInjector : public Injector {
   InjectorContext context_;
   std::uint64_t done_ = 0;
   std::string told_;  // results of all commands, executed or refused
-  std::function<bool()> happened_;  // see CommandResult
+  std::function<bool()> changed_;  // CommandResult::happened
+  std::function<CommandResult()> retry_;
   std::vector<std::function<bool()>> goals_;
   bool reached_ = false;  // all of them have held
 };

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/counted.h"
@@ -47,6 +48,8 @@ class DiskFault {
   virtual void End() {}
   virtual FaultEffect effect() const = 0;
   virtual bool needs_restart() const { return false; }
+  // True if it hit a request, although that may have had no effect.
+  virtual bool hit_request() const { return false; }
 };
 
 FaultEffect EffectOf(std::uint64_t count, std::string text) {
@@ -205,8 +208,7 @@ class FailingCalls : public DiskFault {
             Counted(calls.fired, "syscall"),
             hangs_ ? " never returned" : " failed",
             TurnedReadOnly() ? ", and the file system became read-only" : ""));
-    effect.missed = calls.matched == 0;
-    if (effect.missed) effect.masked = "no matching syscall was made";
+    if (calls.matched == 0) effect.masked = "no matching syscall was made";
     return effect;
   }
 
@@ -242,6 +244,9 @@ class LostWrite : public DiskFault {
     rule_ = disk->disk().AddFault(std::move(rule));
   }
   void End() override { disk_->disk().RemoveFault(rule_); }
+  bool hit_request() const override {
+    return disk_->disk().write_losses(rule_).lost > 0;
+  }
   // A lost write does not count as an effect if a later write replaced its
   // data.
   FaultEffect effect() const override {
@@ -284,17 +289,18 @@ class MisdirectedRead : public DiskFault {
     disk->ExpectMisreads(rule_, fault.reads == 1 && !fault.sticky);
   }
   void End() override { disk_->disk().RemoveFault(rule_); }
+  bool hit_request() const override {
+    return disk_->disk().fault_count(rule_).matched > 0;
+  }
   // Reads may return wrong bytes even after the fault has ended, from the page
   // cache or from the media.
   FaultEffect effect() const override {
-    SimDisk& disk = disk_->disk();
-    const std::uint64_t wrong = disk.damaged_reads(rule_);
+    const std::uint64_t wrong = disk_->disk().damaged_reads(rule_);
     FaultEffect effect = EffectOf(
         wrong, absl::StrCat(Counted(wrong, "read"), " returned wrong data"));
     effect.silent_losses = disk_->SilentLossesOf(rule_);
-    effect.masked = disk.fault_count(rule_).matched == 0
-                        ? "nothing was read from the disk"
-                        : "the wrong data was never used";
+    effect.masked = hit_request() ? "the wrong data was never used"
+                                  : "nothing was read from the disk";
     return effect;
   }
 
@@ -399,10 +405,8 @@ class DiskInjector : public Injector {
   FaultEffect effect() const override {
     FaultEffect all;
     all.masked = masked_;
-    all.missed = true;
     for (const auto& [node, fault] : hit_) {
       const FaultEffect one = fault->effect();
-      all.missed &= one.missed;
       all.count += one.count;
       all.silent_losses += one.silent_losses;
       all.lasted_longer = std::max(all.lasted_longer, one.lasted_longer);
@@ -418,6 +422,12 @@ class DiskInjector : public Injector {
                       hit_.size() > 1 ? NodeName(node) + ": " : "", one.text);
     }
     return all;
+  }
+
+  bool happened() const override {
+    return Injector::happened() || absl::c_any_of(hit_, [](const auto& hit) {
+             return hit.second->hit_request();
+           });
   }
 
  private:

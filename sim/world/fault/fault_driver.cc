@@ -14,6 +14,10 @@
 namespace wringer::sim {
 namespace {
 
+// For refused operator commands. It is short compared with an election, so the
+// command follows soon after one.
+constexpr Nanos kRetryEvery = 20 * kMillisecond;
+
 // Which variant a program uses depends on its runtime, so "rename" also names
 // renameat and renameat2.
 bool NamesCall(Slice name, Slice call) {
@@ -336,14 +340,19 @@ void FaultDriver::TriggerDependents(FaultTrigger::Kind kind,
 }
 
 void FaultDriver::ScheduleFire(std::size_t index, Nanos at) {
+  faults_[index].state = State::kScheduled;
+  Schedule(index, at, &FaultDriver::OnFireEvent);
+}
+
+void FaultDriver::Schedule(std::size_t index, Nanos at,
+                           void (*fn)(void*, std::uint64_t)) {
   Fault& fault = faults_[index];
-  fault.state = State::kScheduled;
   fault.event = world_->Schedule({.at = at,
                                   .kind = EventKind::kFault,
                                   .node = {},
                                   .incarnation = {},
                                   .op = fault.key,
-                                  .fn = &FaultDriver::OnFireEvent,
+                                  .fn = fn,
                                   .object = this,
                                   .arg = index});
 }
@@ -358,13 +367,23 @@ void FaultDriver::OnEndEvent(void* driver, std::uint64_t index) {
   static_cast<FaultDriver*>(driver)->End(index);
 }
 
+void FaultDriver::OnRetryEvent(void* driver, std::uint64_t index) {
+  auto* self = static_cast<FaultDriver*>(driver);
+  self->faults_[index].event = EventId();
+  self->faults_[index].injector->Retry();
+  self->ScheduleRetry(index);
+}
+
+void FaultDriver::ScheduleRetry(std::size_t index) {
+  if (!faults_[index].injector->partly_refused()) return;
+  Schedule(index, world_->now() + kRetryEvery, &FaultDriver::OnRetryEvent);
+}
+
 NodeId FaultDriver::OldLeader() const {
   return leader_hit_ != kNoNode ? leader_hit_ : cluster_->FormerLeader();
 }
 
 bool FaultDriver::TryCommand(std::size_t index) {
-  // Short compared with an election, so the command follows soon after it.
-  constexpr Nanos kRetryEvery = 20 * kMillisecond;
   Fault& fault = faults_[index];
   fault.injector =
       NewInjector({cluster_, &fault.resolved, fault.key, &by_node_});
@@ -428,16 +447,10 @@ void FaultDriver::Fire(std::size_t index) {
   if (entry.instantaneous) {
     End(index);
   } else if (fault.spec.duration) {
-    fault.event =
-        world_->Schedule({.at = world_->now() + fault.spec.duration->low,
-                          .kind = EventKind::kFault,
-                          .node = {},
-                          .incarnation = {},
-                          .op = fault.key,
-                          .fn = &FaultDriver::OnEndEvent,
-                          .object = this,
-                          .arg = index});
+    Schedule(index, world_->now() + fault.spec.duration->low,
+             &FaultDriver::OnEndEvent);
   }
+  if (required_command) ScheduleRetry(index);
 }
 
 void FaultDriver::End(std::size_t index) {
@@ -480,6 +493,7 @@ const Ledger& FaultDriver::Audit() {
     if (faults_[i].injector == nullptr) continue;
     LedgerEntry& entry = ledger_.entries()[i];
     entry.effect = faults_[i].injector->effect();
+    entry.effect.missed = !faults_[i].injector->happened();
     if (!entry.interrupted.empty() && !entry.effect.text.empty()) {
       const bool is_call =
           faults_[i].spec.trigger.kind == FaultTrigger::Kind::kCall;

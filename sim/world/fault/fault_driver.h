@@ -119,7 +119,7 @@ class FaultDriver {
     std::uint64_t key = 0;
     State state = State::kArmed;
     std::uint64_t seen = 0;  // occurrences of its trigger
-    EventId event;           // fires or ends the fault
+    EventId event;           // fires, ends or retries the fault
     NodeId triggered_on;
     std::function<void()> release;  // set while it holds a thread
     ResolvedFault resolved;
@@ -129,6 +129,7 @@ class FaultDriver {
   static void OnMark(void* driver, Mark mark, NodeId node);
   static void OnFireEvent(void* driver, std::uint64_t index);
   static void OnEndEvent(void* driver, std::uint64_t index);
+  static void OnRetryEvent(void* driver, std::uint64_t index);
 
   void Add(FaultSpec spec);
   // Whether the node has an active fault for whose kind `of` returns true.
@@ -145,7 +146,10 @@ class FaultDriver {
                   NodeId node, Nanos at, std::function<void()> release);
   // Gives up a fault that has not fired, or has ended.
   void Retire(Fault* fault);
+  void Schedule(std::size_t index, Nanos at, void (*fn)(void*, std::uint64_t));
   void ScheduleFire(std::size_t index, Nanos at);
+  // Does nothing unless a part of the command is still refused.
+  void ScheduleRetry(std::size_t index);
   void Fire(std::size_t index);
   // Gives an operator command that the run requires. If the cluster refuses it,
   // schedules another attempt and returns false.

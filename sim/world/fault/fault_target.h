@@ -64,6 +64,8 @@ struct CommandResult {
   // Returns true if the cluster is now in the state that the command asks for.
   // Unset: it is as soon as the command is `done`.
   std::function<bool()> goal_holds{};
+  // Set if some groups refused the command. Gives it to those groups again.
+  std::function<CommandResult()> retry{};
 };
 
 class FaultTarget {

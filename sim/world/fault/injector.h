@@ -37,6 +37,16 @@ class Injector {
   virtual bool CheckGoal() { return true; }
   // What the fault has done so far.
   virtual FaultEffect effect() const = 0;
+  // Decides FaultEffect::missed. By default, a fault that had nothing to hit
+  // has not happened. Override it if the goal can hold without an effect.
+  virtual bool happened() const {
+    const FaultEffect so_far = effect();
+    return so_far.count > 0 || so_far.masked.empty();
+  }
+  // For an operator command. True if only a part of it was accepted; Retry
+  // gives the other parts again.
+  virtual bool partly_refused() const { return false; }
+  virtual void Retry() {}
 
  protected:
   // Records why the fault could not hit `node`. `why` follows the node's name.

@@ -41,7 +41,6 @@ class LinkInjector : public Injector {
     FaultEffect result;
     if (context_.fault->links.empty()) {
       result.masked = "no link between these nodes";
-      result.missed = true;
       return result;
     }
     const LinkFaultEffect& effect = context_.cluster->network().effect(id_);

@@ -101,12 +101,12 @@ class OldDiskInjector : public Injector {
   FaultEffect effect() const override {
     FaultEffect effect = effect_;
     effect.masked = masked_;
-    effect.missed = !restored_;
     if (!ended_ && effect.masked.empty()) {
       effect.masked = "the copy was not restored";
     }
     return effect;
   }
+  bool happened() const override { return restored_; }
 
  private:
   InjectorContext context_;
@@ -140,8 +140,7 @@ class ForeignDiskInjector : public Injector {
     }
     effect_.masked = masked_;
     effect_.count = swapped_.size();
-    effect_.missed = swapped_.empty();
-    if (effect_.missed) return;
+    if (swapped_.empty()) return;
     effect_.text = absl::StrCat("started with a copy of the disk of ",
                                 NodeName(fault.disk_of));
   }

@@ -130,6 +130,9 @@ class DeathInjector : public Injector {
     return effect;
   }
 
+  // The goal also holds for a node that was already down.
+  bool happened() const override { return !down_.empty(); }
+
  private:
   bool wipes() const { return context_.fault->pinned.kind == FaultKind::kWipe; }
   bool shuts_down() const {
@@ -208,8 +211,7 @@ class PauseInjector : public Injector {
 
   FaultEffect effect() const override {
     FaultEffect effect{.count = 0, .text = {}, .masked = masked_};
-    effect.missed = paused_.empty() && ended_ < 0;
-    if (effect.missed) return effect;
+    if (paused_.empty() && ended_ < 0) return effect;
     const Nanos until =
         paused_.empty() ? ended_ : context_.cluster->world().now();
     effect.count = static_cast<std::uint64_t>(until - began_);
@@ -293,8 +295,7 @@ class KillProcessInjector : public Injector {
             .text = victims_.empty()
                         ? ""
                         : "killed " + absl::StrJoin(victims_, ", "),
-            .masked = masked_,
-            .missed = victims_.empty()};
+            .masked = masked_};
   }
 
  private:

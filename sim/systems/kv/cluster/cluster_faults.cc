@@ -19,6 +19,34 @@ CommandResult Refused(absl::string_view why) {
   return {false, std::string(why)};
 }
 
+struct GroupCommand {
+  GroupId group;
+  std::function<CommandResult()> give;  // the result has `goal_holds`
+};
+
+// Gives each group its command, and combines the results.
+CommandResult GiveAll(const std::vector<GroupCommand>& commands) {
+  CommandResult all;
+  std::vector<GroupCommand> refused;
+  for (const GroupCommand& command : commands) {
+    const CommandResult one = command.give();
+    all.done |= one.done;
+    if (!one.done && !one.goal_holds()) refused.push_back(command);
+    all.goal_holds = [here = one.goal_holds, elsewhere = all.goal_holds] {
+      return here() && (!elsewhere || elsewhere());
+    };
+    if (one.happened) {
+      all.happened = [here = one.happened, elsewhere = all.happened] {
+        return here() || (elsewhere && elsewhere());
+      };
+    }
+    absl::StrAppend(&all.text, all.text.empty() ? "" : "; ", "group ",
+                    command.group.value(), ": ", one.text);
+  }
+  if (!refused.empty()) all.retry = [refused] { return GiveAll(refused); };
+  return all;
+}
+
 // The members of a Raft group, as an operator would list them.
 struct Group {
   std::vector<NodeId> voters;  // including those that are still catching up
@@ -335,7 +363,8 @@ CommandResult Cluster::ChangeMembership(MembershipAction action,
                                         const std::vector<NodeId>& nodes,
                                         GroupId only) {
   WR_CHECK(!nodes.empty());
-  const auto change = [&](const std::vector<NodeId>& members, GroupId group) {
+  const auto change = [this, action](const std::vector<NodeId>& members,
+                                     GroupId group) {
     CommandResult result = ChangeGroup(action, members, group);
     result.goal_holds = [this, action, members, group] {
       const SimNode* const leader = FindProcess(WatchOf(group).leader());
@@ -345,7 +374,7 @@ CommandResult Cluster::ChangeMembership(MembershipAction action,
     return result;
   };
   if (!sharded()) return change(nodes, kFirstDataGroup);
-  CommandResult all;
+  std::vector<GroupCommand> commands;
   for (const client::GroupNodes& group : all_groups_) {
     if (only != GroupId() && group.group != only) continue;
     std::vector<NodeId> members;
@@ -356,23 +385,14 @@ CommandResult Cluster::ChangeMembership(MembershipAction action,
                             group.nodes.end(), std::back_inserter(members));
     }
     if (members.empty()) continue;
-    const CommandResult one = change(members, group.group);
-    all.done |= one.done;
-    all.goal_holds = [here = one.goal_holds, elsewhere = all.goal_holds] {
-      return here() && (!elsewhere || elsewhere());
-    };
-    if (one.happened) {
-      all.happened = [here = one.happened, elsewhere = all.happened] {
-        return here() || (elsewhere && elsewhere());
-      };
-    }
-    absl::StrAppend(&all.text, all.text.empty() ? "" : "; ", "group ",
-                    group.group.value(), ": ", one.text);
+    commands.push_back({group.group, [change, members, id = group.group] {
+                          return change(members, id);
+                        }});
   }
-  if (all.text.empty()) {
-    all.text = absl::StrCat(NodeName(nodes.front()), " hosts no replica");
+  if (commands.empty()) {
+    return Refused(absl::StrCat(NodeName(nodes.front()), " hosts no replica"));
   }
-  return all;
+  return GiveAll(commands);
 }
 
 CommandResult Cluster::ChangeGroup(MembershipAction action,
