@@ -205,6 +205,16 @@ class Generator {
 
 ParseResult GenerateRun(const Scenario& base, std::uint64_t seed,
                         const SwarmChoice& choice) {
+  const System& system = SystemOf(base);
+  if (!choice.feature.empty() &&
+      !absl::c_linear_search(system.features(), choice.feature)) {
+    return {std::nullopt,
+            {base.source.ErrorAt(
+                "system",
+                absl::StrCat("the system \"", system.name(),
+                             "\" has no feature \"", choice.feature, "\""),
+                "omit --feature")}};
+  }
   return Generator(base, choice).Generate(seed);
 }
 

@@ -332,6 +332,16 @@ void CheckStrikes(const Scenario& s, const FaultSpec& fault,
         absl::StrCat("the fault would fire more than ", kMaxRepeats, " times"),
         "raise `every`, or set `times`");
   }
+  // A capsule must still run.
+  if (fault.times && *fault.every > 0 && rest >= 0 && !s.capsule &&
+      *fault.times > rest / *fault.every + 1) {
+    diagnostics->Error(
+        path + ".times",
+        absl::StrCat("only ", rest / *fault.every + 1, " of ", *fault.times,
+                     " repetitions begin before the end of the run at ",
+                     DurationText(s.run.length)),
+        "lower `times` or `every`, or raise run.length");
+  }
   const bool lasts = !InfoOf(fault.kind).instant;
   if (lasts && (!fault.duration || fault.duration->high >= *fault.every)) {
     diagnostics->Error(path + ".every", "the fault repeats before it has ended",

@@ -124,8 +124,8 @@ void CompleteMix(const settings::Table& top, DocValue* document) {
   }
 }
 
-// Dumps and capsules of version 0.3 list the options of limits that they do not
-// set, with the defaults of that version.
+// Capsules of version 0.3 list the options of limits that they do not set, with
+// the defaults of that version.
 void DropUnusedLimits(ExpectSpec* expect) {
   const auto drop = [](auto* limit, auto unused) {
     unused.outside_faults = true;
@@ -260,7 +260,7 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
     scenario.system = std::string(system->name());
   }
   system->SetDefaults(document, &scenario);
-  DropUnusedLimits(&scenario.expect);
+  if (scenario.capsule) DropUnusedLimits(&scenario.expect);
   if (IsWritten(document, "network.regions")) {
     const Slice name = Locate(document, "network.regions").text;
     if (const Topology* regions = FindTopology(name)) {

@@ -64,6 +64,10 @@ bool Spares(const GuestSpec& row, FaultKind kind) {
 
 // Returns false if the fault must be dropped.
 bool AvoidSparedNodes(Draw* draw, const Scenario& s, FaultSpec* fault) {
+  // Otherwise GenerateRun would replace it later, on a node that may be spared.
+  if (s.fuzz && absl::c_linear_search(s.fuzz->exclude, fault->kind)) {
+    return false;
+  }
   std::vector<Target> allowed;
   bool any_leader = true;
   for (const GuestSpec& row : Programs(s).guests) {

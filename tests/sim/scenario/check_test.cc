@@ -168,7 +168,12 @@ TEST(Checks, AnExpectationMustBeJudgeable) {
                     "[capsule]\nformat = 1\n")
                   .ok());
   EXPECT_FALSE(Parse("[expect.availability]\nwindow = \"2s\"\n").ok());
-  EXPECT_FALSE(Parse("[expect.latency]\noutside_faults = 1\n").ok());
+  for (const std::string no_limit :
+       {"[expect.latency]\noutside_faults = true\n",
+        "[expect.availability]\nwindow = \"1s\"\noutside_faults = true\n"}) {
+    EXPECT_FALSE(Parse(no_limit).ok());
+    EXPECT_TRUE(Parse(no_limit + "[capsule]\nformat = 1\n").ok());
+  }
 }
 
 TEST(Checks, TimeoutsMustAllowForTheLatency) {

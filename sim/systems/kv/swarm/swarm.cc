@@ -16,7 +16,8 @@ Nanos LastPlanned(const Scenario& s) {
   Nanos last = s.workload.index_at;
   if (s.faults.random) last = std::max(last, s.faults.random->from);
   for (const FaultSpec& fault : s.faults.timeline) {
-    last = std::max(last, fault.trigger.at);
+    const Nanos repeats = fault.times.value_or(1) - 1;
+    last = std::max(last, fault.trigger.at + repeats * fault.every.value_or(0));
   }
   for (const LoadChange& change : s.workload.changes) {
     last = std::max(last, change.at);
