@@ -50,6 +50,8 @@ std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
                            Runs runs) {
   const char* const asked = std::getenv("WRINGER_SEED");
   const auto only = asked == nullptr ? std::nullopt : sim::ParseSeed(asked);
+  const bool pinned =
+      runs == Runs::kBeforeFuzzing && !sim::NeedsEverySeedAsWritten(base);
   std::string again;
   abort_line = &again;
   const auto on_abort = std::signal(SIGABRT, PrintSeed);
@@ -59,7 +61,8 @@ std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
   std::map<std::string, std::uint64_t> checks;
   std::map<std::string, std::uint64_t> missed;  // runs, by the id of the step
   for (std::uint64_t i = 1; i <= (only ? 1 : seeds); ++i) {
-    const std::uint64_t seed = only.value_or(i);
+    const std::uint64_t seed =
+        pinned ? base.seed.value_or(1) : only.value_or(i);
     again = absl::StrCat("repeat it with WRINGER_SEED=", seed, "\n");
     const sim::ParseResult drawn = runs == Runs::kGenerated
                                        ? sim::GenerateRun(base, seed)
@@ -79,7 +82,7 @@ std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
     if (!failure.empty()) {
       return absl::StrCat("seed ", seed, ": ", failure, "; ", again);
     }
-    if (runs == Runs::kBeforeFuzzing && !sim::HasLimitsToJudge(base)) continue;
+    if (runs == Runs::kBeforeFuzzing && !sim::HasLimitsToJudge(base)) return "";
     for (const auto& [id, why] : record.missed_steps) {
       if (++missed[id] < (only ? 1 : seeds)) continue;
       return absl::StrCat("step \"", id, "\" did not happen in any run: ", why);
@@ -87,8 +90,8 @@ std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
     if (!untested.empty()) untested = record.untested;
     for (const auto& [check, tested] : record.checks) checks[check] += tested;
   }
-  if (runs == Runs::kBeforeFuzzing) return "";
   if (!untested.empty()) return "nothing was tested: " + untested;
+  if (runs == Runs::kBeforeFuzzing) return "";
   for (const auto& [check, tested] : checks) {
     if (only || tested > 0 || !absl::StartsWith(check, sim::kSometimesPrefix)) {
       continue;

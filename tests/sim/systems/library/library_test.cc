@@ -177,6 +177,19 @@ TEST(Library, TransactionsGetTheIsolationChecker) {
             "");
 }
 
+TEST(Library, LimitsNeedATestedRunWithTheSeedOfTheScenario) {
+  const std::string base = "seed = 7\nrun.length = '200ms'\n";
+  EXPECT_TRUE(Says(
+      Optimistic(true).FirstFailure(1, base + "expect.latency.max = '1us'"),
+      "as written, seed 7"));
+  EXPECT_TRUE(
+      Says(Optimistic(true).FirstFailure(
+               1, base + "expect.latency.max = '100ms'\n"
+                         "faults.timeline = [{ do = 'crash', node = 'n1', "
+                         "when.log = 'never', optional = true }]"),
+           "as written, nothing was tested"));
+}
+
 TEST(Library, AWriteWithoutAnEarlierValueIsRefused) {
   Simulation simulation("blind");
   simulation.Servers(1, [](Node&) {}).Clients(1, [](Node& node) {
