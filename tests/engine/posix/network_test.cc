@@ -61,6 +61,21 @@ class NetworkTest : public testing::Test {
   Nanos dial_timeout_ = NetworkOptions().dial_timeout;
 };
 
+// `out_` sends from n1, and `ear_` receives on n2.
+class TwoNodesTest : public NetworkTest {
+ protected:
+  TwoNodesTest() {
+    n1_->SetPeer(kN2, n2_->listens_on());
+    in_->SetReceiver(&ear_);
+  }
+
+  const std::unique_ptr<Network> n1_ = Make(kN1);
+  const std::unique_ptr<Network> n2_ = Make(kN2);
+  const std::unique_ptr<env::MessageBus> out_ = n1_->Join(kN1);
+  Ear ear_;
+  const std::unique_ptr<env::MessageBus> in_ = n2_->Join(kN2);
+};
+
 TEST_F(NetworkTest, AConnectionComesBackWhenThePeerDoes) {
   const auto n1 = Make(kN1);
   auto n2 = Make(kN2);
@@ -87,21 +102,14 @@ TEST_F(NetworkTest, AConnectionComesBackWhenThePeerDoes) {
   EXPECT_EQ(ear.heard[1], "after");
 }
 
-TEST_F(NetworkTest, AMessageThatIsSentAheadHasItsOwnConnection) {
-  const auto n1 = Make(kN1);
-  const auto n2 = Make(kN2);
-  n1->SetPeer(kN2, n2->listens_on());
-  const auto out = n1->Join(kN1);
-  Ear ear;
-  const auto in = n2->Join(kN2);
-  in->SetReceiver(&ear);
-  out->Send(kN2, "first");
-  RunUntil([&] { return ear.heard.size() == 1; });
-  out->Send(kN2, std::string(500'000, 'b'));
-  EXPECT_TRUE(out->Backlogged(kN2));
-  out->SendAhead(kN2, "heartbeat");
-  RunUntil([&] { return ear.heard.size() == 3 && !out->Backlogged(kN2); });
-  EXPECT_EQ(n1->stats().connects, 2u);
+TEST_F(TwoNodesTest, AMessageThatIsSentAheadHasItsOwnConnection) {
+  out_->Send(kN2, "first");
+  RunUntil([&] { return ear_.heard.size() == 1; });
+  out_->Send(kN2, std::string(500'000, 'b'));
+  EXPECT_TRUE(out_->Backlogged(kN2));
+  out_->SendAhead(kN2, "heartbeat");
+  RunUntil([&] { return ear_.heard.size() == 3 && !out_->Backlogged(kN2); });
+  EXPECT_EQ(n1_->stats().connects, 2u);
 }
 
 // As a machine that loses power after it has accepted the connection.
@@ -233,45 +241,31 @@ TEST_F(NetworkTest, AFloodOfConnectionsIsAcceptedOverSeveralTurns) {
   RunUntil([&] { return accepted.size() == 100; });
 }
 
-TEST_F(NetworkTest, AFullQueueLosesEverythingQueuedAndNothingFromTheMiddle) {
-  const auto n1 = Make(kN1);
-  const auto n2 = Make(kN2);
-  n1->SetPeer(kN2, n2->listens_on());
-  const auto out = n1->Join(kN1);
-  Ear ear;
-  const auto in = n2->Join(kN2);
-  in->SetReceiver(&ear);
+TEST_F(TwoNodesTest, AFullQueueLosesEverythingQueuedAndNothingFromTheMiddle) {
   for (int i = 0; i < 40; ++i) {  // 4 MiB into a queue of 1 MiB
-    out->Send(kN2, std::string(100 << 10, char('a' + i % 26)));
+    out_->Send(kN2, std::string(100 << 10, char('a' + i % 26)));
   }
-  EXPECT_GT(n1->stats().dropped, 0u);
+  EXPECT_GT(n1_->stats().dropped, 0u);
   RunUntil([&] {
-    out->Send(kN2, "last");
-    return !ear.heard.empty() && ear.heard.back() == "last";
+    out_->Send(kN2, "last");
+    return !ear_.heard.empty() && ear_.heard.back() == "last";
   });
   // The messages that arrived are the last ones that were sent.
-  EXPECT_LT(ear.heard.size(), 40u);
+  EXPECT_LT(ear_.heard.size(), 40u);
 }
 
-TEST_F(NetworkTest, MessagesOfClientsDoNotBreakTheConnection) {
-  const auto n1 = Make(kN1);
-  const auto n2 = Make(kN2);
-  n1->SetPeer(kN2, n2->listens_on());
-  const auto out = n1->Join(kN1);
-  const auto client = n1->Join(FirstClientOf(kN1));
-  Ear ear;
-  const auto in = n2->Join(kN2);
-  in->SetReceiver(&ear);
-  out->Send(kN2, "first");
+TEST_F(TwoNodesTest, MessagesOfClientsDoNotBreakTheConnection) {
+  const auto client = n1_->Join(FirstClientOf(kN1));
+  out_->Send(kN2, "first");
   client->Send(kN2, std::string(600 << 10, 'x'));  // more than half the queue
   for (int i = 0; i < 20; ++i) {
-    out->Send(FirstClientOf(kN2), std::string(100 << 10, 'r'));
+    out_->Send(FirstClientOf(kN2), std::string(100 << 10, 'r'));
     client->Send(kN2, std::string(100 << 10, 'q'));
   }
-  out->Send(kN2, "last");
-  RunUntil([&] { return !ear.heard.empty() && ear.heard.back() == "last"; });
-  ASSERT_EQ(ear.heard.size(), 3u);
-  EXPECT_EQ(ear.heard[0], "first");
+  out_->Send(kN2, "last");
+  RunUntil([&] { return !ear_.heard.empty() && ear_.heard.back() == "last"; });
+  ASSERT_EQ(ear_.heard.size(), 3u);
+  EXPECT_EQ(ear_.heard[0], "first");
 }
 
 TEST_F(NetworkTest, ClientsOfANodeAreReachedThroughIt) {

@@ -187,7 +187,7 @@ TEST(Faults, DamageInTheLogIsSurvivedOrRefusedNeverServed) {
   EXPECT_GT(refused, 0u);
 }
 
-TEST(Faults, ACorruptEntryBelowTheCheckpointCostsNoLaterOne) {
+TEST(Faults, CorruptionBelowTheCheckpointKeepsLaterEntries) {
   TestClusterOptions options = Small("raft", 1, 1);
   options.link = {};
   options.adjust = [small = options.adjust](ReplicaOptions* node) {

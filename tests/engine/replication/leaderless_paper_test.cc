@@ -166,7 +166,7 @@ TEST_F(QuorumPaper, ARepeatedRequestOfARebuildStartsNoSecondScan) {
   EXPECT_EQ(Hear(2, request).store_scans.size(), 1u);
 }
 
-TEST_F(QuorumPaper, AnAnswerToAnEarlierLifeDoesNotCount) {
+TEST_F(QuorumPaper, IgnoresRepliesFromBeforeARestart) {
   std::vector<ReadRequest> requests;
   for (life_ = 1; life_ <= 2; ++life_) {
     Boot(VersionScheme::kAbd, RepairRule::kNone);

@@ -18,8 +18,8 @@ std::string ValueNumber(std::uint64_t n) {
 }
 
 // Boots twice, and writes in each life. Returns the last acknowledged write.
-std::uint64_t WriteInTwoLives(testing::FakeDisk* disk,
-                              const EngineOptions& options) {
+std::uint64_t WriteAcrossRestart(testing::FakeDisk* disk,
+                                 const EngineOptions& options) {
   std::uint64_t n = 0;
   for (int life = 0; life < 2; ++life) {
     EngineBoot boot(disk, options);
@@ -42,7 +42,7 @@ void ExpectNoLossAtAnyCrashPoint(const EngineOptions& options) {
     testing::FakeDisk disk;
     disk.set_device(kTearingDevice);
     disk.FreezeAt(point);
-    const std::uint64_t acknowledged = WriteInTwoLives(&disk, options);
+    const std::uint64_t acknowledged = WriteAcrossRestart(&disk, options);
     if (!disk.frozen()) return;
     disk.CrashAndTear();
     EngineBoot boot(&disk, options);
@@ -77,7 +77,7 @@ TEST(TornSectors, SqliteLosesNoWriteWithAnyJournalMode) {
 TEST(TornSectors, ASqlitePageFillsASector) {
   testing::FakeDisk disk;
   disk.set_device(kTearingDevice);
-  WriteInTwoLives(&disk, SmallOptions("sqlite", /*journal=*/true, 2000));
+  WriteAcrossRestart(&disk, SmallOptions("sqlite", /*journal=*/true, 2000));
   EXPECT_EQ(sqlite::PageBytesOf(disk.Contents("/n1/data/sqlite.db")),
             kTearingDevice.physical_sector);
 }

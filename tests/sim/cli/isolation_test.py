@@ -21,6 +21,8 @@ FAIL = "echo WRINGER always false it fails; " + IDLE
 OWN_NAMES = ["/.wringer/exchange/generated", "/.wringer/exchange/reports-1", "/.wringer/exchange/sdk.jsonl",
              "/.wringer/exchange/other.jsonl", "/.wringer/exchange", "/.wringer/proc", "/.wringer", "/proc/net/unix",
              "/proc/net", "/proc/20"]
+# Mount points cannot be renamed, and the root of a guest without an image is read-only.
+REFUSED = {"plain": ["/.wringer/exchange", "/.wringer/proc", "/.wringer"], "boxed": ["/.wringer/exchange", "/.wringer/proc"]}
 
 
 class WithCanary(images_test.WithImages):
@@ -55,11 +57,14 @@ class Links(WithCanary):
         image = self.image()
         for name in OWN_NAMES:
             for target in self.host, self.host / "file":
-                replace = (f"ln -s {target} {name}.new; mv -T {name} {name}.old; mv -T {name}.new {name}; "
-                           f"echo '<replaced>'; {use}")
+                # One process does both renames, because no other can start without /.wringer.
+                replace = (f"ln -s {target} {name}.new; mv --backup -T {name}.new {name}; "
+                           f"test -L {name} && result=replaced || result=refused; echo $node:$result; {use}; {IDLE}")
                 with self.subTest(name=name, target=target.name):
-                    self.assertIn("<replaced>", self.attempt(
-                        guests("plain", run=replace + "; " + IDLE) + guests("boxed", image=image, run=replace + "; " + IDLE) + CHECK))
+                    said = self.attempt(guests("plain", run="node=plain; " + replace)
+                                        + guests("boxed", image=image, run="node=boxed; " + replace) + CHECK)
+                    for node, refused in REFUSED.items():
+                        self.assertIn(f"{node}:{'refused' if name in refused else 'replaced'}", said)
 
     def test_reports_are_not_read_from_the_host(self):
         for replace in f"rm -r {{reports}}; ln -s {self.host} {{reports}}", f"ln -s {self.host}/tests.xml {{reports}}/tests.xml":

@@ -3,12 +3,14 @@ has no violation without the mutant.
 
 A change of the engine's timing turns a seed into another run. So the test searches
 a short range that begins at the scenario's own seed, and stops at the first hit.
+A scenario that the manual names must show its bug with its own seed.
 
 Usage: mutants_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import glob
 import json
 import os
+import pathlib
 import re
 import sys
 import unittest
@@ -51,6 +53,12 @@ def first_hit(path):
 class ClassicBugs(unittest.TestCase):
     def test_every_planted_bug_has_its_story(self):
         self.assertEqual(planted(), set(stories()))
+
+    def test_a_scenario_in_the_manual_shows_its_bug_with_its_own_seed(self):
+        pages = pathlib.Path(test_util.SOURCE, "docs").rglob("*.md")
+        manual = "".join(page.read_text(encoding="utf-8") for page in pages)
+        for name in sorted(set(re.findall(r"scenarios/mutants/(\w+)\.toml", manual))):
+            self.assertEqual(verdict(stories()[name])[0], 0, name)
 
     def test_a_story_shows_its_bug_and_is_clean_without(self):
         self.assertTrue(stories())

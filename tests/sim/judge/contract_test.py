@@ -44,6 +44,23 @@ ENVIRONMENT = ("network.", "disk.", "clocks.", "workload.")
 NO_SETTINGS = ("faults.", "expect.", "fuzz.", "seed", "tags")
 PAUSE = {"id": "written", "at": "1s", "do": "pause", "node": "n2", "for": "300ms"}
 UNREACHABLE = {"id": "never", "when": {"event": "node-up", "count": 9999}, "do": "crash", "node": "n1", "for": "1ms"}
+# The parameters of each fault type that needs others than ON_NODE, and the design that it needs.
+ON_NODE = {"node": "n2", "for": "300ms"}
+PARAMETERS = {
+    "partition": {"isolate": "n2", "for": "300ms"}, "link": {"between": ["n1", "n2"], "delay": "20ms", "for": "300ms"},
+    "clock-step": {"node": "n2", "by": "1s"}, "clock-drift": ON_NODE | {"rate": "100ppm"},
+    "io-error": ON_NODE | {"on": ["write"]}, "io-hang": ON_NODE | {"on": ["write"]},
+    "membership": {"node": "n2", "action": "remove"}, "config": {"node": "n2", "action": "grant"}, "heal": {},
+    "split-shard": {"key": "k2"}, "move-shard": {"key": "k2", "group": 3}, "merge-shard": {"key": "k2"},
+    "stall": {"when": {"log": "never printed"}, "node": "same", "for": "1ms"},
+} | dict.fromkeys(["bit-rot", "bad-sector", "reset-connections", "kill-process"], {"node": "n2"})
+DESIGNS = {"config": {"replication.model": "primary_backup"}} | dict.fromkeys(
+    ["split-shard", "move-shard", "merge-shard"], {"cluster.groups": 2})
+# Other steps without which a type has no effect.
+REBOOT = {"at": "1100ms", "do": "power-loss", "node": "n2", "for": "10ms"}
+OTHER_STEPS = {"misdirected-read": [REBOOT], "lost-write": [REBOOT], "heal": [PAUSE | {"at": "900ms"}],
+               "merge-shard": [{"at": "500ms", "do": "split-shard", "key": "k2"}]}
+ONLY_FOR_GUESTS = {"stall", "shutdown", "reset-connections", "kill-process"}
 
 
 def toml(value):
@@ -68,6 +85,10 @@ def settings_of(keys):
     return {key: value for key, value in keys.items() if not key.startswith(NO_SETTINGS)}
 
 
+def step_of(kind):
+    return {"id": kind, "at": "1s", "do": kind} | PARAMETERS.get(kind, ON_NODE)
+
+
 class ContractTest(unittest.TestCase):
     def setUp(self):
         directory = tempfile.TemporaryDirectory()
@@ -88,6 +109,13 @@ class ContractTest(unittest.TestCase):
         self.assertIn(done.returncode, (0, 2), done.stderr)
         return flatten(tomllib.loads(done.stdout)) if done.returncode == 0 else None
 
+    def schema(self, *path):
+        """A part of the JSON Schema, which describes only the program's default system."""
+        node = json.loads(subprocess.run([PROGRAM, "scenario", "schema"], capture_output=True, check=True).stdout)
+        for key in path:
+            node = node.get("items", node)["properties"][key]
+        return node
+
     def run_json(self, keys, *flags, command="run", seed=1):
         done = self.call(command, keys, "--seed", seed, "--json", "--no-keep", *flags)
         return done.returncode, json.loads(done.stdout)
@@ -98,27 +126,30 @@ class WrittenKeys(ContractTest):
         """Valid sets of keys. Their values are the defaults, or those of a generated run."""
         draw = random.Random(1)
         defaults = settings_of(self.dump({}))
-        everything = ["network", "disk", "clocks", "workload"] + (["cluster", "storage", "wal"] if SYSTEM == "kv" else [])
+        everything = ["network", "disk", "clocks", "workload"] + (
+            ["cluster", "storage", "wal", "replication", "workload.levels"] if SYSTEM == "kv" else [])
         for seed in range(1, SAMPLES + 1):
             values = defaults if seed % 2 else settings_of(self.dump({"fuzz.vary": everything}, seed))
-            chosen = sorted(key for key in values if key not in BASE and draw.random() < 0.4)
+            chosen = {key: values[key] for key in sorted(values)
+                      if key == "replication.model" or key not in BASE and draw.random() < 0.4}
             # Without one key, the others may not fit together.
-            for keys in {key: values[key] for key in chosen}, values:
-                if self.dump(keys):
-                    yield seed, keys
-                    break
+            keys = chosen if self.dump(chosen) else values
+            self.assertIsNotNone(self.dump(keys), keys)
+            yield seed, keys
 
     def test_only_unwritten_keys_of_the_environment_vary(self):
-        varied = set()
+        varied, models = set(), set()
         for seed, keys in self.scenarios():
-            plain, generated = settings_of(self.dump(keys)), self.dump(keys, seed)
+            plain, generated = self.dump(keys), self.dump(keys, seed)
             self.assertIsNotNone(generated, keys)
-            changed = {key for key in plain if generated.get(key) != plain[key]}
-            free = {key for key in plain if key.startswith(ENVIRONMENT) and key not in BASE | keys
-                    and not key.startswith("workload.levels.")}
-            self.assertLessEqual(changed, free | {"sync_before_load"}, keys)
+            changed = {key for key in settings_of(plain | generated) if generated.get(key) != plain.get(key)}
+            free = {key for key in changed if key.startswith((*ENVIRONMENT, "sync_before_load"))
+                    and key not in BASE | keys and not key.startswith("workload.levels.")}
+            self.assertEqual(changed, free, keys)
             varied |= changed
+            models.add(plain.get("replication.model"))
         self.assertTrue(varied or HAS_GUESTS)
+        self.assertTrue(SYSTEM != "kv" or models >= {"raft", "primary_backup", "quorum"}, models)
 
     def test_a_key_means_the_same_in_the_file_and_in_set(self):
         for seed, keys in self.scenarios():
@@ -134,6 +165,10 @@ class WrittenKeys(ContractTest):
         self.assertNotIn("7ms", latencies)
         self.assertEqual(self.call("fuzz", {"fuzz.vary": ["netwrok"]}).returncode, 2)
 
+    @unittest.skipIf(not HAS_GUESTS, "it has features, or no such flag")
+    def test_a_feature_of_another_system_is_an_error(self):
+        self.assertIsNone(self.dump({}, 1, "--feature", "long-fault"))
+
 
 class Expectations(ContractTest):
     def examples(self):
@@ -147,40 +182,69 @@ class Expectations(ContractTest):
                 found[f"{table}.{key}"] = tomllib.loads("x = " + (example or default).strip("`"))["x"]
         return found
 
-    def test_every_written_expectation_has_a_result(self):
+    def test_every_written_expectation_is_judged_as_the_manual_says(self):
+        manual = (HERE.parents[2] / "docs/reference/scenarios.md").read_text(encoding="utf-8")
+        classes = {key: name for name, keys in re.findall(r"(?m)^\| (Guarantees|Outcomes|Coverage)[^|]*\|([^|]*)", manual)
+                   for key in re.findall(r"`(\w+)`", keys)}
+        needs = {"sessions": {"workload.keys.count": 1}, "isolation": {"workload.mix": {"multi": 1}} if SYSTEM == "kv" else {}}
+        # These stores have no transactions, and only programs have a readiness check.
+        unmeasurable = {"kv": [], "programs": ["isolation"]}.get(SYSTEM, ["isolation", "nodes_recover"])
         examples = self.examples()
         self.assertGreater(len(examples), 3)
-        for key, value in examples.items():
-            for command in ["run"] if HAS_GUESTS else ["run", "fuzz"]:
+        if not HAS_GUESTS:
+            self.assertEqual({key.split(".")[1] for key in examples}, set(self.schema("expect")["properties"]))
+        for path, value in examples.items():
+            key = path.split(".")[1]
+            for command in ["run"] if HAS_GUESTS else ["run", "fuzz", "fuzz --beyond"]:
                 with self.subTest(key=key, command=command):
-                    code, run = self.run_json(LIGHT_LOAD | {key: value, "faults.timeline": [PAUSE]}, command=command)
+                    keys = LIGHT_LOAD | {path: value, "faults.timeline": [PAUSE]} | needs.get(key, {})
+                    code, run = self.run_json(keys, command=command)
                     self.assertNotEqual(code, 2, run)
-                    results = {one["key"]: one for one in run["verdict"]["expectations"]}
-                    result = results[key.split(".")[1]]
-                    self.assertIn(result["status"], ("held", "violated", "unjudged"))
+                    result, = (one for one in run["verdict"]["expectations"] if one["key"] == key)
+                    if command == "run":
+                        self.assertEqual(result["status"] == "unjudged", key in unmeasurable, result)
+                    else:
+                        dropped = (result["status"], result["reason"]) == ("unjudged", "generated runs judge only guarantees")
+                        self.assertEqual(dropped, classes[key] != "Guarantees", result)
                     self.assertTrue(result["status"] == "held" or result["reason"], result)
                     self.assertTrue(result["status"] != "violated" or code == 1, result)
 
     @unittest.skipIf(SYSTEM == "maelstrom", "its workloads have their own limits")
     def test_pauses_of_known_length_give_that_availability_and_outage(self):
-        paces = ["closed 20ms"] + (["open 200/s"] if SYSTEM == "kv" else [])
-        for pace in paces:
+        # Without elections, the service resumes when the pause ends.
+        design = {"replication.model": "single", "cluster.nodes": 1} if SYSTEM == "kv" else {}
+        for pace in ["closed 20ms"] + (["open 200/s"] if SYSTEM == "kv" else []):
             for pauses, length in [(1, 1.5), (3, 0.25), (4, 0.5)][:1 if HAS_GUESTS else None]:
                 timeline = [{"at": "500ms", "do": "pause", "node": "all", "for": f"{length}s",
                              "every": f"{round(1000 * length) + 100}ms", "times": pauses}]
                 keys = {"workload.pace": pace, "workload.clients": 2, "workload.timeout": "5s", "faults.timeline": timeline,
-                        "expect.availability.min": "100%", "expect.write_outage": "100ms"}
+                        "expect": {"availability": {"min": "100%"}, "write_outage": "100ms", "read_outage": "100ms"}}
                 with self.subTest(pace=pace, pauses=pauses, length=length):
-                    code, run = self.run_json(keys)
+                    code, run = self.run_json(design | keys)
                     self.assertEqual(code, 1)
-                    reasons = {one["key"]: one["reason"] for one in run["verdict"]["expectations"]}
-                    available = float(re.search(r"was ([\d.]+) %", reasons["availability"])[1]) / 100
-                    served = 1 - pauses * length / 3
-                    # A client notices a pause only at its next call, and Raft may hold an election after it.
-                    self.assertLess(available, served + 0.04)
-                    self.assertGreater(available, served - 0.34)
-                    number, unit = re.match(r"([\d.]+) (m?s)", reasons["write_outage"]).groups()
-                    self.assertGreater(float(number) / (1000 if unit == "ms" else 1), length - 0.11)
+                    results = {one["key"]: one for one in run["verdict"]["expectations"]}
+                    available = float(re.search(r"was ([\d.]+) %", results["availability"]["reason"])[1]) / 100
+                    # A client notices a pause only at its next call.
+                    self.assertAlmostEqual(available, 1 - pauses * length / 3, delta=0.04)
+                    # In a closed loop, all clients may be waiting for writes.
+                    for key in ["write_outage"] + (["read_outage"] if "open" in pace else []):
+                        number, unit = re.match(r"([\d.]+) (m?s)", results[key]["reason"]).groups()
+                        self.assertAlmostEqual(float(number) / (1000 if unit == "ms" else 1), length, delta=0.11)
+
+    @unittest.skipIf(SYSTEM != "kv", "the measurement does not depend on the system")
+    def test_faults_do_not_set_the_usual_latency_unless_they_are_permanent(self):
+        keys = {"replication.model": "single", "cluster.nodes": 1, "run.length": "4s", "expect.availability.min": "70%",
+                "workload": {"clients": 1, "pace": "closed 500ms", "timeout": "5s", "mix": {"put": 1}}}
+        pauses = {"at": "0s", "do": "pause", "node": "n1", "for": "400ms", "every": "900ms"}
+        slow = {"at": "0s", "do": "link", "between": ["n1", "clients"], "delay": "200ms"}
+        self.assertEqual([self.run_json(keys | {"faults.timeline": [step]})[0] for step in (pauses, slow)], [1, 0])
+
+    @unittest.skipIf(SYSTEM != "kv", "it needs an open loop")
+    def test_reads_are_not_judged_while_all_clients_wait_for_writes(self):
+        split = {"at": "1s", "do": "partition", "sides": [["n1"], ["n2"], ["n3"]], "for": "500ms"}
+        keys = {"workload.clients": 2, "workload.timeout": "2s", "workload.levels.read": "local",
+                "faults.timeline": [split], "expect.read_outage": "200ms"}
+        self.assertEqual([self.run_json(keys | {"workload.pace": pace})[0] for pace in ("open 200/s", "closed 10ms")], [0, 4])
 
     @unittest.skipIf(SYSTEM == "maelstrom", "its workloads have their own limits")
     def test_an_outage_that_the_run_cuts_short_does_not_pass(self):
@@ -209,9 +273,10 @@ class Expectations(ContractTest):
 
     @unittest.skipIf(SYSTEM != "kv", "it needs an open loop")
     def test_a_call_that_a_fault_interrupts_is_not_outside_faults(self):
-        keys = {"workload.pace": "open 1000/s", "faults.timeline": [{"at": "1s", "do": "crash", "node": "all"}],
-                "expect.availability": {"min": "100%", "outside_faults": True}}
-        self.assertEqual({self.run_json(keys, seed=seed)[0] for seed in range(1, 5)}, {0})
+        for window in {}, {"window": "500ms"}:
+            keys = {"workload.pace": "open 1000/s", "faults.timeline": [{"at": "1s", "do": "crash", "node": "all"}],
+                    "expect.availability": {"min": "100%", "outside_faults": True} | window}
+            self.assertEqual({self.run_json(keys, seed=seed)[0] for seed in range(1, 4)}, {0})
 
     @unittest.skipIf(HAS_GUESTS, "it takes many runs")
     def test_fuzzing_judges_limits_on_random_faults_with_every_seed(self):
@@ -242,10 +307,48 @@ class Steps(ContractTest):
             self.assertIn('step "never"', done.stdout)
         self.assertIn('step "never" happened in 0 of 3 runs', self.call("fuzz", keys, "--seeds", 2).stdout)
 
-    def test_a_node_that_is_down_cannot_be_paused(self):
-        crash = {"at": "900ms", "do": "crash", "node": "n2", "for": "200ms"}
-        done = self.call("run", LIGHT_LOAD | {"faults.timeline": [crash, PAUSE]}, "--seed", 1)
-        self.assertEqual(done.returncode, 4, done.stdout)
+    def test_a_step_without_a_target_is_missed(self):
+        down = {"at": "900ms", "do": "crash", "node": "n2", "for": "600ms"}
+        kinds = {"kv": ["lost-write", "misdirected-read", "ignored-sync"], "programs": ["reset-connections"]}.get(SYSTEM, [])
+        cases = [(down, kind, 4) for kind in ["pause", *kinds]]
+        if SYSTEM == "kv":
+            cases += [(down, "crash", 0), (down | {"do": "foreign-disk"}, "wipe", 4)]
+        for first, kind, code in cases:
+            self.assertEqual(self.run_json(LIGHT_LOAD | {"faults.timeline": [first, step_of(kind)]})[0], code, kind)
+
+    def test_all_repetitions_must_fit_into_the_run(self):
+        valid = [self.dump({"faults.timeline": [PAUSE | {"every": "500ms", "times": times}]}) is not None for times in (4, 5)]
+        self.assertEqual(valid, [True, False])
+
+    @unittest.skipIf(SYSTEM != "kv", "it needs shards")
+    def test_a_command_is_retried_in_the_group_that_refused_it(self):
+        busy = {"at": "1s", "do": "membership", "action": "add-learner", "group": 1, "node": "n3"}
+        timeline = [busy, step_of("membership") | {"at": "1000100us"}]
+        self.assertEqual(self.run_json(LIGHT_LOAD | {"cluster.groups": 2, "faults.timeline": timeline})[0], 0)
+
+    @unittest.skipIf(SYSTEM not in ("kv", "programs"), "these two have all fault types")
+    def test_a_step_of_any_type_must_happen_and_stays_under_fuzzing(self):
+        kinds = set(self.schema("faults", "timeline", "do")["enum"])
+        for kind in sorted(ONLY_FOR_GUESTS if HAS_GUESTS else kinds - ONLY_FOR_GUESTS):
+            with self.subTest(kind):
+                step, design = step_of(kind), LIGHT_LOAD | DESIGNS.get(kind, {})
+                never = {"when": UNREACHABLE["when"]} | {key: value for key, value in step.items() if key != "at"}
+                done = self.call("run", design | {"faults.timeline": [PAUSE, never]}, "--seed", 1)
+                self.assertEqual(done.returncode, 4, done.stdout + done.stderr)
+                self.assertIn(f'step "{kind}"', done.stdout)
+                if HAS_GUESTS:
+                    continue
+                keys = design | {"faults.timeline": [step, *OTHER_STEPS.get(kind, [])]}
+                written = self.dump(keys)["faults.timeline"]
+                self.assertEqual(self.dump(keys, 1)["faults.timeline"][:len(written)], written)
+                done = self.call("fuzz", keys, "--seeds", 2, "-j", 1)
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    @unittest.skipIf(SYSTEM != "programs", "only guests can exclude faults")
+    def test_the_replacement_of_an_excluded_fault_respects_exclude_faults(self):
+        keys = {"guests": [BASE["guests"][0] | {"exclude_faults": ["crash"]}], "fuzz.exclude": ["power-loss"]}
+        for seed in range(1, 4):
+            self.assertFalse({step["do"] for step in self.dump(keys, seed)["faults.timeline"]} & {"crash", "power-loss"})
 
     @unittest.skipIf(SYSTEM != "programs", "other systems report their leader")
     def test_a_role_requires_a_known_leader(self):
