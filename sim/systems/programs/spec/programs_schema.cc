@@ -70,7 +70,8 @@ const Table& OptionTable() {
            .Required(),
        Value<StringListCodec, &S::values>(
            "values",
-           "the values to choose from; only `fuzz` uses others than the first",
+           "the values to choose from; `fuzz` chooses one; other commands use "
+           "the first",
            "[\"10000\", \"10\"]")
            .Required(),
        Value<Maybe<TextCodec>, &S::value>(
