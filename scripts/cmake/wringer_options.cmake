@@ -21,25 +21,6 @@ if(WR_SANITIZE)
   add_link_options(-fsanitize=${WR_SANITIZE})
 endif()
 
-# Not in CMAKE_CXX_FLAGS, so that cmake can configure before the profile exists.
-if(WR_PROFILE)
-  add_compile_options(-fprofile-use=${WR_PROFILE})
-endif()
-
-# Not -march=native: the other machines of a campaign may run the same program,
-# and nearly all x86 servers made since 2015 have this level.
-if(WR_NEWER_CPU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-  include(CheckCXXSourceRuns)
-  # With _Exit, the preset profiling writes no profile into the current folder.
-  check_cxx_source_runs(
-    "#include <cstdlib>
-     int main() { std::_Exit(!__builtin_cpu_supports(\"x86-64-v3\")); }"
-    WR_HAS_X86_64_V3)
-  if(WR_HAS_X86_64_V3)
-    add_compile_options(-march=x86-64-v3)
-  endif()
-endif()
-
 # Another compiler has other warnings, which must not stop a user's first build.
 if(NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES
    "^(GNU 12|Clang 19)[.]")
@@ -54,7 +35,7 @@ target_compile_options(
     # Floating-point contraction differs between compilers and CPUs.
     -ffp-contract=off
     # A defect of a node names its callers, which needs frame pointers.
-    $<$<BOOL:${WR_FRAME_POINTERS}>:-fno-omit-frame-pointer>
+    -fno-omit-frame-pointer
     # No paths of this machine in the binaries. The name of the build directory
     # is not in them either, so ccache can share results between presets with
     # equal flags.

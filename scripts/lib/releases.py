@@ -127,7 +127,7 @@ def sweep(scenario, prefix, results, max_cpu_seconds, first_seed=1, settings=())
 
     The sweep ends when it has used `max_cpu_seconds`, or when the generator is closed.
     """
-    command = [WRINGER, "fuzz", SCENARIOS / f"{scenario}.toml", "--jsonl", "-j", "1", "--quiet",
+    command = [WRINGER, "fuzz", SCENARIOS / f"{scenario}.toml", "--jsonl", "-j", "1", "--quiet", "--reruns", "0",
                "--seeds", f"{first_seed}..{first_seed + 999_999}", "--set", f"variant={prefix}", "--out", results]
     command += [word for setting in settings for word in ("--set", setting)]
     cpu_seconds = 0.0
