@@ -4,6 +4,7 @@ wringer_library(
     assertions.cc
     deployment.cc
     experiments.cc
+    halt.cc
     liveness.cc
     logs/crash_message.cc
     logs/log_summary.cc
@@ -14,7 +15,6 @@ wringer_library(
     stream_calls.cc
     success_rate.cc
   HEADERS
-    halt.h
     inside_facts.h
     invariant.h
     liveness_facts.h

@@ -115,15 +115,13 @@ bool Harms(const LedgerEntry& entry, const Halt& halt,
 
 // A program that dies without a message has arbitrary last words, so the time
 // also identifies a halt.
-bool IsSameHalt(const Halt& a, const Halt& b) {
+bool Recurs(const Halt& a, const Halt& b) {
   constexpr Nanos kSameTime = 250 * kMillisecond;
-  const auto death = [](Slice why) {
-    return why.substr(0,
-                      std::min(why.find(" after printing: "), why.find('\n')));
-  };
-  return a.node == b.node && death(a.why) == death(b.why) &&
-         (std::abs(a.at - b.at) < kSameTime ||
-          LogTemplate(a.why) == LogTemplate(b.why));
+  if (a.node != b.node || a.exit != b.exit) return false;
+  if (!a.exit) return a.message == b.message;
+  return std::abs(a.at - b.at) < kSameTime ||
+         (LogTemplate(a.message) == LogTemplate(b.message) &&
+          a.stack == b.stack);
 }
 
 // Sets Halt::remains_without_faults in `result`. Returns false if the limit of
@@ -148,7 +146,7 @@ bool TestWaivedHalts(const Scenario& scenario, RunOptions options,
       if (!FaultsThatWaive(other, scenario, rerun.result().ledger).empty())
         continue;
       for (Halt* halt : halts)
-        halt->remains_without_faults |= IsSameHalt(*halt, other);
+        halt->remains_without_faults |= Recurs(*halt, other);
     }
   }
   return true;

@@ -3,18 +3,49 @@
 #ifndef WR_SIM_HARNESS_HALT_H_
 #define WR_SIM_HARNESS_HALT_H_
 
+#include <optional>
 #include <string>
+#include <variant>
+#include <vector>
 
 #include "engine/base/types.h"
 
 namespace wringer::sim {
 
+// How a process has ended.
+struct ProcessExit {
+  struct Code {
+    int value = 0;
+    bool operator==(const Code&) const = default;
+  };
+  struct Signal {
+    std::string name;  // "SIGSEGV"
+    bool operator==(const Signal&) const = default;
+  };
+  std::string program;  // as the subject of a sentence: "postgres", "`setup`"
+  std::variant<Code, Signal> status;
+
+  // "the program exited with code 1", "postgres died of SIGSEGV".
+  std::string Text() const;
+  bool operator==(const ProcessExit&) const = default;
+};
+
+// All texts are printable.
 struct Halt {
   NodeId node;
   Nanos at = 0;  // since the load began
-  // One line. After a crash, a line "  at FUNCTION" follows for each of the top
-  // stack frames.
-  std::string why{};
+  // Unset if no process has ended: a replica refuses to go on, or a sanitizer
+  // has reported an error.
+  std::optional<ProcessExit> exit{};
+  // One line of the system's own words: why it stops, or else the last line
+  // that the process printed. May be empty.
+  std::string message{};
+  // True in the second case. That line may be about anything.
+  bool message_is_last_line = false;
+  std::vector<std::string> stack{};  // the top frames, the innermost first
+  // The templates (see LogTemplate) of what the node has printed since its last
+  // start.
+  std::vector<std::string> output{};
   // Its data is intact, but has entries that the other replicas have lost.
   bool diverged = false;
   bool disk_was_full = false;  // at this time or earlier
@@ -29,7 +60,10 @@ struct Halt {
   // It also occurs in a rerun without the disk faults that would waive it.
   bool remains_without_faults = false;
 
-  std::string text() const { return NodeName(node) + ": " + why; }
+  // One line: "the program exited with code 1 after printing: disk full".
+  std::string Reason() const;
+  // The node and the reason, and a line "  at FUNCTION" for each frame.
+  std::string Text() const;
 };
 
 }  // namespace wringer::sim

@@ -23,6 +23,8 @@ struct Finding {
   std::string text;  // one sentence with the evidence
   LogIndex entry;    // the log entry that the finding is about; 0: none
   GroupId group = kFirstDataGroup;  // whose log has that entry
+  std::string key{};                // the key that it is about; may be empty
+  std::uint64_t transaction = 0;    // likewise; 0: none
 };
 
 // What the oracles of a run did with one rule.

@@ -33,6 +33,7 @@ wringer_library(
     fault_kind.h
     fault_spec.h
     random_kinds.h
+    signature.h
     target_spec.h
     values.h
     workload_spec.h

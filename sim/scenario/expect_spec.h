@@ -12,6 +12,7 @@
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/txn/isolation.h"
+#include "sim/scenario/signature.h"
 #include "sim/scenario/values.h"
 
 namespace wringer::sim {
@@ -134,7 +135,29 @@ struct RegressionSpec {
   std::string violation;
   std::string found;     // "seed 0x5eed11, 1a2b3c4"
   std::string fixed_in;  // commit
+  // In a kept failure: the scenario files whose sweeps run it first. See
+  // sim/campaign/sweep/kept_failures.h.
+  std::vector<std::string> scenarios{};
   bool operator==(const RegressionSpec&) const = default;
+};
+
+// [known]: the failures that do not fail a sweep.
+struct KnownSpec {
+  std::string reason;
+  std::optional<Ppm> max_rate;  // of the runs of each scenario
+  std::vector<Signature> match;
+
+  bool operator==(const KnownSpec&) const = default;
+};
+
+// The run from which a capsule was shrunk.
+struct ShrunkFrom {
+  std::uint64_t seed = 0;
+  std::uint64_t faults = 0;  // that fired
+  std::uint64_t operations = 0;
+  bool complete = false;  // false: the budget ran out
+
+  bool operator==(const ShrunkFrom&) const = default;
 };
 
 // A record of one failing run. `wringer replay` uses it to check that the
@@ -148,8 +171,16 @@ struct CapsuleSpec {
   std::optional<std::uint64_t> operations;
   std::string digest;  // of the whole run, 16 hex digits
   std::uint64_t events = 0;
-  std::string violation;    // "safety/lost-ack"
-  std::string fingerprint;  // "7f3a9c"
+  std::string violation;                 // "safety/lost-ack"
+  std::string fingerprint;               // "7f3a9c"
+  std::optional<Signature> signature{};  // unset before version 0.4
+  std::optional<ShrunkFrom> shrunk_from{};
+  // The scenario files that have shown the failure, as the user named them.
+  std::vector<std::string> scenarios{};
+  // If a sweep has found it: the runs of the scenario in which it is most
+  // frequent, and how many of them showed it.
+  std::uint64_t runs = 0;
+  std::uint64_t failed_runs = 0;
   std::string summary;
   // When the violation was seen, in scenario time; 0: at the end of the run.
   Nanos at = 0;

@@ -89,6 +89,7 @@ struct Scenario {
   ExpectSpec expect;
   std::optional<FuzzSpec> fuzz;
   std::optional<RegressionSpec> regression;
+  std::optional<KnownSpec> known;
   std::optional<MatrixSpec> matrix;
   std::optional<CapsuleSpec> capsule;
   std::optional<HostSpec> host;

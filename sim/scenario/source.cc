@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "engine/settings/binder.h"
 #include "engine/settings/diagnostic.h"
 #include "engine/settings/document.h"
@@ -33,6 +35,16 @@ bool ScenarioSource::IsSetting(Slice path) const {
   return IsWritten(path) && Locate(text_->document, path).span.source != 0;
 }
 
+std::string ScenarioSource::TextOf(Slice path) const {
+  if (!IsWritten(path)) return "";
+  const settings::Span span = Locate(text_->document, path).span;
+  const std::vector<Slice> lines = absl::StrSplit(
+      span.source == 0 ? text_->text : text_->settings[span.source - 1], '\n');
+  if (span.line > lines.size()) return "";
+  return std::string(
+      absl::ClippedSubstr(lines[span.line - 1], span.column - 1, span.length));
+}
+
 settings::Diagnostic ScenarioSource::ErrorAt(Slice path, std::string message,
                                              std::string help) const {
   const Text none;
@@ -44,6 +56,19 @@ settings::Diagnostic ScenarioSource::ErrorAt(Slice path, std::string message,
       DiagnosticsOf(log, text.text, text.name, text.settings)[0];
   if (!text.is_file && !IsSetting(path)) error.line = 0;
   return error;
+}
+
+namespace {
+bool seeds_in_hex = false;
+}  // namespace
+
+std::string SeedText(std::uint64_t seed) {
+  return seeds_in_hex ? absl::StrCat("0x", absl::Hex(seed))
+                      : absl::StrCat(seed);
+}
+
+void UseSeedNotationOf(Slice typed) {
+  seeds_in_hex = typed.find_first_of("xX") != Slice::npos;
 }
 
 }  // namespace wringer::sim

@@ -4,6 +4,7 @@
 #ifndef WR_SIM_SCENARIO_SOURCE_H_
 #define WR_SIM_SCENARIO_SOURCE_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -32,6 +33,8 @@ class ScenarioSource {
   bool IsWritten(Slice path) const;
   // True if a --set has written the path.
   bool IsSetting(Slice path) const;
+  // The value as the file or --set spells it; empty if it is not written.
+  std::string TextOf(Slice path) const;
   // An error that points at the path, or else at the nearest table around it.
   settings::Diagnostic ErrorAt(Slice path, std::string message,
                                std::string help) const;
@@ -48,6 +51,11 @@ class ScenarioSource {
   struct Text;
   std::shared_ptr<const Text> text_;
 };
+
+// Seeds are printed as the user has typed them: in decimal, or else as "0x2a".
+std::string SeedText(std::uint64_t seed);
+// From now on, SeedText uses the notation of this seed.
+void UseSeedNotationOf(Slice typed);
 
 }  // namespace wringer::sim
 

@@ -11,9 +11,9 @@
 #include "sim/scenario/named_nodes.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/expectations.h"
+#include "sim/verdict/list_violations.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/safety_rules.h"
-#include "sim/triage/signature.h"
 #include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
@@ -21,11 +21,6 @@ namespace {
 
 using reports::CheckResult;
 using reports::CheckStatus;
-
-// One outage may break all these rules. The first explains the others.
-bool IsAboutOutage(Rule rule) {
-  return rule >= Rule::kAnswers && rule <= Rule::kAvailable;
-}
 
 class Judgement {
  public:
@@ -37,14 +32,12 @@ class Judgement {
     const bool whole =
         result_.end == RunEnd::kCompleted || result_.end == RunEnd::kStuck;
     JudgeSafety(scenario_, result_, &verdict_);
-    verdict_.lost_values =
-        TraceLostValues(result_, verdict_.checks, ReplicasOf(scenario_).size());
     if (whole) {
       JudgeLiveness(scenario_, result_, &verdict_);
       JudgeMarks();
       JudgeServiceLevel(scenario_, result_, &verdict_);
     }
-    ListViolations();
+    ListViolations(scenario_, result_, &verdict_);
     JudgeValidity(whole);
     for (const RuleResult& result : verdict_.rules) {
       if (result.status != RuleStatus::kUndecided || result.waiver) continue;
@@ -59,19 +52,11 @@ class Judgement {
       verdict_.expected = *expect_.violation;
       verdict_.expected_seen = verdict_.Shows(verdict_.expected);
     }
-    absl::c_stable_partition(verdict_.violations,
-                             [](const Violation& v) { return !v.waived; });
-    Sign(scenario_, result_, &verdict_);
     verdict_.expectations = ResultsOfExpectations(scenario_, verdict_);
     return std::move(verdict_);
   }
 
  private:
-  // True if the scenario says that this violation may appear.
-  bool Named(const std::string& id) const {
-    return expect_.violation == id || absl::c_linear_search(expect_.also, id);
-  }
-
   void JudgeMarks() {
     for (std::size_t i = 0; i < expect_.marks.size(); ++i) {
       const bool reached = absl::c_any_of(result_.marks, [&](const auto& m) {
@@ -80,76 +65,8 @@ class Judgement {
       verdict_.rules.push_back(
           {.rule = Rule::kExpectMarks,
            .status = reached ? RuleStatus::kHeld : RuleStatus::kViolated,
-           .evidence = i});
+           .evidence = expect_.marks[i]});
     }
-  }
-
-  // ---- from results to violations ----
-
-  void ListViolations() {
-    bool outage = false;
-    for (const RuleResult& result : verdict_.rules) {
-      if (result.status != RuleStatus::kViolated) continue;
-      if (IsOfCheck(result)) {
-        // A violation that the design allows is listed only if the scenario
-        // looks for one.
-        if (!result.waiver || expect_.violation) ListFindings(result);
-        continue;
-      }
-      if (result.waiver) continue;
-      if (IsAboutOutage(result.rule) && std::exchange(outage, true)) continue;
-      std::string id(Info(result.rule).id);
-      const bool waived = Named(id);
-      Note({.id = std::move(id), .result = result, .waived = waived});
-    }
-  }
-
-  void ListFindings(const RuleResult& result) {
-    const CheckResult& check = verdict_.checks[result.evidence];
-    const auto note = [&](std::string id, std::optional<std::size_t> finding) {
-      // A limit of [expect] holds even if the violation itself is expected.
-      const bool limit =
-          result.rule == Rule::kStaleness ||
-          (result.rule == Rule::kLostAcks && expect_.lost_acks.value_or(0) > 0);
-      const bool waived = result.waiver || (Named(id) && !limit);
-      Note({std::move(id), result, finding, waived});
-    };
-    for (std::size_t i = 0; i < check.findings.size(); ++i) {
-      note(absl::StrCat("safety/", check.findings[i].kind), i);
-    }
-    if (check.findings.empty()) note(ViolationIdOf(check), std::nullopt);
-  }
-
-  // Two checks may find the same violation. It is waived only if it is waived
-  // for both.
-  void Note(Violation violation) {
-    std::vector<Violation>& all = verdict_.violations;
-    const auto known = absl::c_find_if(
-        all, [&](const Violation& one) { return one.id == violation.id; });
-    if (known != all.end()) {
-      if (known->waived && !violation.waived) *known = std::move(violation);
-      return;
-    }
-    const auto place = absl::c_find_if(all, [&](const Violation& other) {
-      return Explains(violation, other);
-    });
-    all.insert(place, std::move(violation));
-  }
-
-  // True if `cause` must be listed before `effect`. A lost write causes stale
-  // reads. A program that has exited causes an outage, unfinished work, or a
-  // later false assertion.
-  bool Explains(const Violation& cause, const Violation& effect) const {
-    if (cause.id == kLostAckId) return IsOfCheck(effect.result);
-    if (cause.result.rule != Rule::kNoHalt || TraitsOf(scenario_).transparent) {
-      return false;
-    }
-    if (effect.result.rule == Rule::kAlways) {
-      const auto& failure = result_.invariants[effect.result.evidence].failure;
-      return failure && failure->at > result_.halts[cause.result.evidence].at;
-    }
-    return IsAboutOutage(effect.result.rule) ||
-           effect.result.rule == Rule::kInTheEnd;
   }
 
   // ---- whether the run proves anything ----
@@ -157,9 +74,10 @@ class Judgement {
   void Undecided(Rule rule) {
     verdict_.rules.push_back({rule, RuleStatus::kUndecided});
   }
-  void Untested(Rule rule, std::size_t evidence = 0) {
+  void Untested(Rule rule, Evidence evidence = {}) {
     verdict_.untested = true;
-    verdict_.rules.push_back({rule, RuleStatus::kUntested, {}, evidence});
+    verdict_.rules.push_back(
+        {rule, RuleStatus::kUntested, {}, std::move(evidence)});
   }
 
   void JudgeValidity(bool whole) {
@@ -174,8 +92,8 @@ class Judgement {
     const std::uint64_t asked = CountLoad(result_).asked();
     if (asked == 0 && result_.invariants.empty()) Undecided(Rule::kHasLoad);
     // A planted bug whose line never ran changed nothing.
-    for (std::size_t i = 0; i < result_.mutants.size(); ++i) {
-      if (result_.mutants[i].second == 0) Untested(Rule::kBugsAreReached, i);
+    for (const auto& [mutant, reached] : result_.mutants) {
+      if (reached == 0) Untested(Rule::kBugsAreReached, mutant);
     }
   }
 
@@ -201,7 +119,7 @@ class Judgement {
       }
       verdict_.missed_steps.push_back(i);
       verdict_.rules.push_back(
-          {Rule::kStepsHappen, RuleStatus::kUntested, {}, i});
+          {Rule::kStepsHappen, RuleStatus::kUntested, {}, timeline[i]});
     }
   }
 
@@ -241,8 +159,7 @@ class Judgement {
              (kind == RuleKind::kInvariant && result.tested() &&
               result.rule != Rule::kSometimes &&
               (first_fault == kNever ||
-               result_.invariants[result.evidence].last_checked >=
-                   first_fault));
+               result.Get<Invariant>()->last_checked >= first_fault));
     };
     if (absl::c_any_of(verdict_.checks, had_evidence) ||
         absl::c_any_of(verdict_.rules, met)) {

@@ -49,8 +49,8 @@ class LivenessRules {
 
  private:
   void Add(Rule rule, RuleStatus status, std::optional<Waiver> waiver = {},
-           std::size_t evidence = 0) {
-    verdict_->rules.push_back({rule, status, waiver, evidence});
+           Evidence evidence = {}) {
+    verdict_->rules.push_back({rule, status, waiver, std::move(evidence)});
   }
   bool stuck() const { return result_.end == RunEnd::kStuck; }
   std::optional<Waiver> StuckWaiver() const {
@@ -78,7 +78,7 @@ class LivenessRules {
     if (dead == facts_.unanswered.end()) return;
     Add(Rule::kSurvives, kViolated,
         expect_.survives ? std::nullopt : std::optional(Waiver::kScenario),
-        std::size_t(dead - facts_.unanswered.begin()));
+        *dead);
   }
 
   void JudgeSettling() {
@@ -116,7 +116,7 @@ class LivenessRules {
     const bool reported =
         checker != nullptr && checker->status == kViolated &&
         !checker->waiver &&
-        absl::c_any_of(verdict_->checks[checker->evidence].findings,
+        absl::c_any_of(verdict_->CheckOf(*checker)->findings,
                        [](const reports::Finding& finding) {
                          return finding.kind == "late-convergence";
                        });
@@ -127,7 +127,8 @@ class LivenessRules {
     for (std::size_t i = 0; i < facts_.unanswered.size(); ++i) {
       const std::optional<Waived>& waived = facts_.unanswered[i].waived;
       Add(Rule::kServes, kViolated,
-          waived ? std::optional(waived->waiver) : std::nullopt, i);
+          waived ? std::optional(waived->waiver) : std::nullopt,
+          facts_.unanswered[i]);
     }
     if (facts_.unanswered.empty()) {
       Add(Rule::kServes, facts_.probed ? kHeld : kUntested);
@@ -139,7 +140,7 @@ class LivenessRules {
         expect_.nodes_recover ? std::nullopt : std::optional(Waiver::kScenario);
     for (std::size_t i = 0; i < facts_.unready.size(); ++i) {
       Add(facts_.unready[i].late ? Rule::kReadyInTime : Rule::kNodesRecover,
-          kViolated, waiver, i);
+          kViolated, waiver, facts_.unready[i]);
     }
     if (facts_.unready.empty() && facts_.nodes_checked > 0) {
       Add(Rule::kNodesRecover, kHeld);
@@ -162,19 +163,18 @@ class LivenessRules {
   // Returns true if one of the rule's outages has no waiver.
   bool AddOutages(Rule rule) {
     bool any = false;
-    for (std::size_t i = 0; i < facts_.outages.size(); ++i) {
-      const Outage& outage = facts_.outages[i];
+    for (const Outage& outage : facts_.outages) {
       if (RuleOf(outage) != rule) continue;
       any |= !outage.waiver;
       if (outage.waiver || outage.kind != Outage::Kind::kDown ||
           facts_.served_without_faults.value_or(true)) {
-        Add(rule, kViolated, outage.waiver, i);
+        Add(rule, kViolated, outage.waiver, outage);
       } else if (outage.capacity) {
-        Add(rule, HasCollapsed(outage) ? kViolated : kHeld, {}, i);
+        Add(rule, HasCollapsed(outage) ? kViolated : kHeld, {}, outage);
       } else {
         // The load is too high. A scenario that expects a violation must not
         // become inconclusive: it fails if the violation does not appear.
-        Add(rule, expect_.violation ? kUntested : kUndecided, {}, i);
+        Add(rule, expect_.violation ? kUntested : kUndecided, {}, outage);
       }
     }
     return any;
@@ -186,14 +186,13 @@ class LivenessRules {
     if (verdict_->Find(Rule::kMetastable) == nullptr && facts_.probed &&
         facts_.unanswered.empty() && facts_.unready.empty() &&
         absl::c_any_of(result_.ledger.entries(), fired)) {
-      Add(Rule::kMetastable, facts_.rate_measured ? kHeld : kUntested, {},
-          kNoEvidence);
+      Add(Rule::kMetastable, facts_.rate_measured ? kHeld : kUntested);
     }
     broken |= AddOutages(Rule::kRecoversInTime);
     if (AddOutages(Rule::kAvailable) || broken) return;
     const bool tested = facts_.longest_required >= facts_.recovery_time &&
                         facts_.longest_required > 0;
-    Add(Rule::kAvailable, tested ? kHeld : kUntested, {}, kNoEvidence);
+    Add(Rule::kAvailable, tested ? kHeld : kUntested);
   }
 
   std::optional<Waiver> WaiverOf(const Halt& halt) const {
@@ -210,10 +209,10 @@ class LivenessRules {
 
   void JudgeHalts() {
     bool held = true;
-    for (std::size_t i = 0; i < result_.halts.size(); ++i) {
-      const std::optional<Waiver> waiver = WaiverOf(result_.halts[i]);
+    for (const Halt& halt : result_.halts) {
+      const std::optional<Waiver> waiver = WaiverOf(halt);
       held &= waiver.has_value();
-      Add(Rule::kNoHalt, kViolated, waiver, i);
+      Add(Rule::kNoHalt, kViolated, waiver, halt);
     }
     if (held) Add(Rule::kNoHalt, kHeld);
   }
@@ -227,13 +226,12 @@ class LivenessRules {
   }
 
   void JudgeWork() {
-    for (std::size_t i = 0; i < facts_.unfinished.size(); ++i) {
-      const BackgroundWork& work = facts_.unfinished[i];
+    for (const BackgroundWork& work : facts_.unfinished) {
       const std::optional<Waiver> waiver =
           work.waiver ? work.waiver : WorkWaiver();
       // In a stuck cluster, other work is unfinished because it is stuck.
       const bool own_fault = !stuck() || Blocks(work);
-      Add(work.rule, waiver || own_fault ? kViolated : kUntested, waiver, i);
+      Add(work.rule, waiver || own_fault ? kViolated : kUntested, waiver, work);
     }
     for (const Rule rule : facts_.work_seen) {
       if (verdict_->Find(rule) == nullptr) Add(rule, kHeld);
@@ -247,7 +245,7 @@ class LivenessRules {
                             result.rule == Rule::kMetastable ||
                             result.rule == Rule::kNodesRecover;
       const bool unmeasured =
-          result.rule == Rule::kMetastable && result.evidence == kNoEvidence;
+          result.rule == Rule::kMetastable && result.Get<Outage>() == nullptr;
       if (!of_phase || result.status == kHeld || unmeasured) continue;
       worst = std::max(worst, result.status != kViolated ? Recovery::kOverloaded
                               : result.waiver ? Recovery::kNotRequired

@@ -22,47 +22,31 @@ using Fate = LostValue::Fate;
 using reports::OpKind;
 using reports::Tag;
 
-struct FateWords {
-  Slice cause;
-  Slice text;
-};
+constexpr Slice kStillThere =
+    "VALUE was at byte OFFSET of FILE, and was still there afterwards";
 // Indexed by Fate.
-constexpr FateWords kFateWords[] = {
-    {"a crash dropped unsynced writes to FILE",
-     "VALUE was at byte OFFSET of FILE. The crash discarded unsynced data at "
-     "or before that offset"},
-    {"a crash undid the creation or rename of FILE",
-     "VALUE was at byte OFFSET of FILE. The crash undid the creation or rename "
-     "of that file, whose directory was not synced"},
-    {"the value had not been written to a file yet",
-     "VALUE had not been written to any file yet, nor had any later value"},
-    {"the server wrote later values to its files, but not that of the KIND",
-     "VALUE had not been written to any file, although later values had"},
-    {"the value was removed from FILE, but later values were kept",
-     "VALUE had been written to FILE, but was no longer in any persistent "
-     "file, although later values were"},
-    {"the value was removed from FILE, and so were all later values",
-     "VALUE had been written to FILE, but was no longer in any persistent "
-     "file, nor was any later value"},
-    {"the value was still in FILE after the crash",
-     "VALUE was at byte OFFSET of FILE, and was still there afterwards"},
-    {"the value was still in FILE after the crash, as its first value",
-     "VALUE was the first value in FILE, at byte OFFSET, and was still "
-     "there afterwards"},
-    {"the value was still in FILE after the crash, as its last value",
-     "VALUE was the last value in FILE, at byte OFFSET, and was still "
-     "there afterwards"},
-    {"the value was removed from FILE between two crashes",
-     "VALUE was at byte OFFSET of FILE at an earlier crash, but was no longer "
-     "in any persistent file"}};
-static_assert(std::size(kFateWords) == std::size_t(Fate::kRemovedLater) + 1);
+constexpr Slice kFateTexts[] = {
+    "VALUE was at byte OFFSET of FILE. The crash discarded unsynced data at or "
+    "before that offset",
+    "VALUE was at byte OFFSET of FILE. The crash undid the creation or rename "
+    "of that file, whose directory was not synced",
+    "VALUE had not been written to any file yet, nor had any later value",
+    "VALUE had not been written to any file, although later values had",
+    "VALUE had been written to FILE, but was no longer in any persistent file, "
+    "although later values were",
+    "VALUE had been written to FILE, but was no longer in any persistent file, "
+    "nor was any later value",
+    kStillThere,
+    kStillThere,
+    kStillThere,
+    "VALUE was at byte OFFSET of FILE at an earlier crash, but was no longer "
+    "in any persistent file"};
+static_assert(std::size(kFateTexts) == std::size_t(Fate::kRemovedLater) + 1);
 
-// Without the numbers in `file`.
-std::string CauseIn(const LostValue& value, Slice file) {
-  return LogTemplate(absl::StrReplaceAll(
-      kFateWords[std::size_t(value.fate)].cause,
-      {{"FILE", absl::StripPrefix(file, "/")},
-       {"KIND", value.kind == OpKind::kCas ? "compare-and-set" : "write"}}));
+// The fate, and the name of the file without its numbers.
+using LossCause = std::pair<Fate, std::string>;
+LossCause CauseIn(const LostValue& value, Slice file) {
+  return {value.fate, LogTemplate(absl::StripPrefix(file, "/"))};
 }
 
 struct Location {
@@ -387,16 +371,20 @@ std::vector<Victim> VictimsOf(const reports::History& history,
 
 }  // namespace
 
-std::string LostValue::Cause() const {
-  return CauseIn(*this, file) + (everywhere ? "" : ", but not on every server");
+Slice FateName(LostValue::Fate fate) {
+  constexpr Slice kNames[] = {
+      "unsynced", "unsynced-name", "not-written", "skipped", "omitted",
+      "removed",  "kept",          "kept",        "kept",    "removed-later"};
+  static_assert(std::size(kNames) ==
+                std::size_t(LostValue::Fate::kRemovedLater) + 1);
+  return kNames[std::size_t(fate)];
 }
 
 std::string LostValue::Text() const {
-  std::string text =
-      absl::StrReplaceAll(kFateWords[std::size_t(fate)].text,
-                          {{"VALUE", reports::VersionText(write)},
-                           {"OFFSET", absl::StrCat(offset)},
-                           {"FILE", file}});
+  std::string text = absl::StrReplaceAll(
+      kFateTexts[std::size_t(fate)], {{"VALUE", reports::VersionText(write)},
+                                      {"OFFSET", absl::StrCat(offset)},
+                                      {"FILE", file}});
   if (!other_files.empty()) {
     absl::StrAppend(&text, ". The crash also dropped the value from ",
                     absl::StrJoin(other_files, " and "));
@@ -431,7 +419,7 @@ std::vector<LostValue> TraceLostValues(
   // One bug gives the values of one crash different fates: a buffer holds the
   // newest ones, and recovery ignores those behind a gap. So a further fate
   // counts only if it is about another file that was not synced.
-  std::set<std::string> known;
+  std::set<LossCause> known;
   std::set<Nanos> crashes;
   std::vector<LostValue> examples;
   for (LostValue& value : values) {

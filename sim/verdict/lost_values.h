@@ -50,12 +50,13 @@ struct LostValue {
   bool everywhere = true;
 
   bool dropped() const { return fate <= Fate::kUnsyncedName; }
-  // The same for all losses with this cause: "a crash dropped unsynced writes
-  // to wal/#.log".
-  std::string Cause() const;
   // For a report: "v17 was at byte 80 of /wal/3.log. The crash dropped ...".
   std::string Text() const;
 };
+
+// The name in a signature: "unsynced", "not-written". The three kinds of kKept
+// share one, because one bug in recovery causes all of them.
+Slice FateName(LostValue::Fate fate);
 
 // Returns one example of each cause, sorted by fate. `servers` is the number of
 // servers in the run: if some of them kept running, only dropped values can be

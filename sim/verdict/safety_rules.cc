@@ -332,7 +332,9 @@ class SafetyRules {
 
   void JudgeDefects() {
     if (result_.defects.empty() && !LowersReads(result_.history)) return;
-    verdict_.rules.push_back({Rule::kNoDefect, RuleStatus::kViolated});
+    RuleResult result{Rule::kNoDefect, RuleStatus::kViolated};
+    if (!result_.defects.empty()) result.evidence = Defect{result_.defects[0]};
+    verdict_.rules.push_back(std::move(result));
   }
 
   void JudgeOracles() {
@@ -340,7 +342,8 @@ class SafetyRules {
       const auto rule = FindRule(RuleKind::kOracle, result_.findings[i].rule);
       WR_CHECK_MSG(rule.has_value(), result_.findings[i].rule);
       if (verdict_.Find(*rule) != nullptr) continue;
-      verdict_.rules.push_back({*rule, RuleStatus::kViolated, {}, i});
+      verdict_.rules.push_back(
+          {*rule, RuleStatus::kViolated, {}, result_.findings[i]});
     }
     for (std::size_t i = 0; i < kRuleCount; ++i) {
       const OracleUse& use = result_.oracle_uses[i];
@@ -352,12 +355,11 @@ class SafetyRules {
   }
 
   void JudgeInvariants() {
-    for (std::size_t i = 0; i < result_.invariants.size(); ++i) {
-      const Invariant& one = result_.invariants[i];
+    for (const Invariant& one : result_.invariants) {
       const RuleStatus status = one.failure    ? RuleStatus::kViolated
                                 : one.held > 0 ? RuleStatus::kHeld
                                                : RuleStatus::kUntested;
-      verdict_.rules.push_back({one.rule, status, {}, i});
+      verdict_.rules.push_back({one.rule, status, {}, one});
     }
   }
 
@@ -393,7 +395,8 @@ class SafetyRules {
     for (CheckResult& check : all) {
       const auto rule = FindRule(RuleKind::kChecker, check.id);
       WR_CHECK_MSG(rule.has_value(), check.id);
-      RuleResult result{*rule, StatusOf(check), {}, verdict_.checks.size()};
+      RuleResult result{
+          *rule, StatusOf(check), {}, CheckEvidence{verdict_.checks.size()}};
       const auto most = scenario_.expect.lost_acks;
       const bool tolerated = rule == Rule::kLostAcks && most > 0u;
       check.guaranteed |= tolerated && check.violations > *most;
@@ -435,11 +438,11 @@ std::string ViolationIdOf(const CheckResult& check) {
 
 std::string FirstViolationId(const Verdict& verdict, const RuleResult& result) {
   if (result.status != RuleStatus::kViolated) return "";
-  if (!IsOfCheck(result)) return std::string(Info(result.rule).id);
-  const CheckResult& check = verdict.checks[result.evidence];
-  return check.findings.empty()
-             ? ViolationIdOf(check)
-             : absl::StrCat("safety/", check.findings[0].kind);
+  const CheckResult* const check = verdict.CheckOf(result);
+  if (check == nullptr) return std::string(Info(result.rule).id);
+  return check->findings.empty()
+             ? ViolationIdOf(*check)
+             : absl::StrCat("safety/", check->findings[0].kind);
 }
 
 std::vector<CheckResult> MeasureGuarantees(const Scenario& scenario,

@@ -20,11 +20,6 @@ inline constexpr Slice kLostAckId = "safety/lost-ack";
 void JudgeSafety(const Scenario& scenario, const RunResult& result,
                  Verdict* verdict);
 
-// True if RuleResult::evidence is an index into Verdict::checks.
-inline bool IsOfCheck(const RuleResult& result) {
-  return Info(result.rule).kind == RuleKind::kChecker &&
-         result.rule != Rule::kConflict;
-}
 // The violation id for a violated check that has no findings.
 std::string ViolationIdOf(const reports::CheckResult& check);
 // The id of the first violation of a rule, even if it is waived. Empty if the

@@ -110,72 +110,19 @@ void JudgeAvailability(const AvailabilitySpec& spec, const RunResult& result,
       worst.window.available >= static_cast<std::uint32_t>(*spec.min), verdict);
 }
 
-// The longest part of `time` in which no call of the stream succeeded.
-Nanos LongestSilence(const RunResult& result, const Streams& streams,
-                     const reports::ServedStream& stream,
-                     const reports::Interval& time) {
-  std::vector<Nanos> answers = {time.from_ns, time.to_ns};
-  for (const StreamCall& call : CallsOf(result, streams, stream)) {
-    if (!call.ok) continue;
-    answers.push_back(std::clamp(call.time.to_ns, time.from_ns, time.to_ns));
-  }
-  absl::c_sort(answers);
-  Nanos longest = 0;
-  for (std::size_t i = 1; i < answers.size(); ++i) {
-    longest = std::max(longest, answers[i] - answers[i - 1]);
-  }
-  return longest;
-}
-
-// True if the clients of `reads` were all waiting for writes for longer than
-// `limit`. Whether reads were available then is unknown.
-bool WritesBlockReads(const RunResult& result, const Streams& streams,
-                      const reports::ServedStream& reads, Nanos limit) {
-  return absl::c_any_of(
-      streams.all(), [&](const reports::ServedStream& writes) {
-        return !writes.reads &&
-               absl::c_any_of(
-                   writes.service.outages(), [&](const auto& outage) {
-                     return outage.length() > limit &&
-                            LongestSilence(result, streams, reads, outage) >
-                                limit;
-                   });
-      });
-}
-
 void JudgeOutage(bool reads, Nanos limit, const RunResult& result,
                  const Streams& streams, Verdict* verdict) {
   const Rule rule = reads ? Rule::kExpectReadOutage : Rule::kExpectWriteOutage;
+  const std::optional<LongestOutage> longest =
+      LongestOutageOf(result, streams, reads);
+  if (!longest) return AddUnmeasured(rule, Unmeasured::kNothingAsked, verdict);
   ServiceLevel& level = verdict->service_level;
-  ServiceLevel::Outage& longest =
-      reads ? level.read_outage : level.write_outage;
-  std::optional<Unmeasured> unmeasured = Unmeasured::kNothingAsked;
-  for (std::size_t i = 0; i < streams.all().size(); ++i) {
-    const reports::ServedStream& stream = streams.all()[i];
-    if (stream.reads != reads) continue;
-    if (unmeasured == Unmeasured::kNothingAsked) unmeasured.reset();
-    const reports::Interval& wait = stream.service.longest_wait();
-    if (wait.length() >= longest.time.length()) longest = {wait, i};
-    if (OutageUntil(stream.service, streams.end())) {
-      unmeasured = Unmeasured::kOutageGoesOn;
-    } else if (reads && WritesBlockReads(result, streams, stream, limit)) {
-      unmeasured = Unmeasured::kClientsBlocked;
-    }
-  }
-  // Clients go on for a while if the load ends during an outage.
-  const Streams seen(result, result.liveness.clients_stopped);
-  for (std::size_t i = 0; i < seen.all().size(); ++i) {
-    if (seen.all().size() != streams.all().size() ||
-        seen.all()[i].reads != reads)
-      continue;
-    for (const reports::Interval& outage : seen.all()[i].service.outages()) {
-      if (outage.from_ns < streams.end() &&
-          outage.length() > longest.time.length())
-        longest = {outage, i};
-    }
-  }
-  if (longest.time.length() > limit) return Add(rule, false, verdict);
-  if (unmeasured) return AddUnmeasured(rule, *unmeasured, verdict);
+  (reads ? level.read_outage : level.write_outage) = *longest;
+  if (longest->time.length() > limit) return Add(rule, false, verdict);
+  if (longest->goes_on)
+    return AddUnmeasured(rule, Unmeasured::kOutageGoesOn, verdict);
+  if (longest->blocked > limit)
+    return AddUnmeasured(rule, Unmeasured::kClientsBlocked, verdict);
   Add(rule, true, verdict);
 }
 
@@ -379,10 +326,8 @@ void JudgeUnseenFaults(const Scenario& scenario, const RunResult& result,
   });
   if (unseen == faults.end()) return;
   verdict->service_level.calls = {start, end};
-  verdict->rules.push_back({Rule::kFaultsAreSeen,
-                            RuleStatus::kUndecided,
-                            {},
-                            std::size_t(unseen - faults.begin())});
+  verdict->rules.push_back(
+      {Rule::kFaultsAreSeen, RuleStatus::kUndecided, {}, *unseen});
 }
 
 void JudgeThroughput(const Scenario& scenario, const RunResult& result,

@@ -13,6 +13,7 @@
 #include "reports/stats/throughput.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
+#include "sim/verdict/streams.h"
 
 namespace wringer::sim {
 
@@ -38,12 +39,8 @@ struct ServiceLevel {
   std::map<Rule, Unmeasured> unmeasured;
   reports::Interval calls;  // from the first to the last; for kFaultsAreSeen
 
-  // The longest wait of any stream of writes, and of reads.
-  struct Outage {
-    reports::Interval time;
-    std::size_t stream = 0;  // an index into Streams::all()
-  } write_outage, read_outage;
-
+  LongestOutage write_outage;
+  LongestOutage read_outage;
   // The worst window, and its stream as an index into Streams::all().
   reports::Service::Window window;
   std::size_t stream = 0;

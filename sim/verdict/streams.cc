@@ -191,6 +191,119 @@ PlannedLoad PlannedLoadOf(const WorkloadSpec& workload, Nanos end) {
   return planned;
 }
 
+namespace {
+
+// The longest part of one of the `times` in which none of `calls` succeeded.
+Nanos LongestSilence(const std::vector<StreamCall>& calls,
+                     const std::vector<reports::Interval>& times) {
+  std::vector<Nanos> answers;
+  for (const StreamCall& call : calls) {
+    if (call.ok) answers.push_back(call.time.to_ns);
+  }
+  absl::c_sort(answers);
+  Nanos longest = 0;
+  for (const reports::Interval& time : times) {
+    Nanos last = time.from_ns;
+    for (auto at = absl::c_upper_bound(answers, last);
+         at != answers.end() && *at < time.to_ns; ++at) {
+      longest = std::max(longest, *at - std::exchange(last, *at));
+    }
+    longest = std::max(longest, time.to_ns - last);
+  }
+  return longest;
+}
+
+std::vector<reports::Interval> WriteOutagesOf(const Streams& streams) {
+  std::vector<reports::Interval> outages;
+  for (const reports::ServedStream& stream : streams.all()) {
+    if (!stream.reads)
+      absl::c_copy(stream.service.outages(), std::back_inserter(outages));
+  }
+  return outages;
+}
+
+// The outages of a stream. Clients that wait for writes try no reads, so during
+// an outage of writes, only a successful read ends an outage of reads.
+std::vector<reports::Interval> JoinedOutages(
+    const RunResult& result, const Streams& streams,
+    const reports::ServedStream& stream) {
+  if (!stream.reads || stream.service.outages().size() < 2)
+    return stream.service.outages();
+  std::vector<Nanos> answers;
+  for (const StreamCall& call : CallsOf(result, streams, stream)) {
+    if (call.ok) answers.push_back(call.time.to_ns);
+  }
+  absl::c_sort(answers);
+  const std::vector<reports::Interval> writes = WriteOutagesOf(streams);
+  const auto goes_on = [&](Nanos from, Nanos to) {
+    return absl::c_lower_bound(answers, from) ==
+               absl::c_upper_bound(answers, to) &&
+           absl::c_any_of(writes, [=](const reports::Interval& outage) {
+             return outage.from_ns <= from && to <= outage.to_ns;
+           });
+  };
+  std::vector<reports::Interval> joined;
+  for (const reports::Interval& next : stream.service.outages()) {
+    if (!joined.empty() && goes_on(joined.back().to_ns, next.from_ns)) {
+      joined.back().to_ns = next.to_ns;
+    } else {
+      joined.push_back(next);
+    }
+  }
+  return joined;
+}
+
+}  // namespace
+
+std::optional<LongestOutage> LongestOutageOf(const RunResult& result,
+                                             const Streams& streams,
+                                             bool reads) {
+  const auto write_outages =
+      reads ? WriteOutagesOf(streams) : std::vector<reports::Interval>();
+  std::optional<LongestOutage> longest;
+  const auto consider = [&longest](const reports::Interval& time,
+                                   std::size_t stream) {
+    if (time.length() < longest->time.length()) return;
+    longest->time = time;
+    longest->stream = stream;
+  };
+  for (std::size_t i = 0; i < streams.all().size(); ++i) {
+    const reports::ServedStream& stream = streams.all()[i];
+    if (stream.reads != reads) continue;
+    if (!longest) longest.emplace();
+    consider(stream.service.longest_wait(), i);
+    longest->goes_on |= OutageUntil(stream.service, streams.end()).has_value();
+    if (write_outages.empty()) continue;
+    for (const auto& outage : JoinedOutages(result, streams, stream))
+      consider(outage, i);
+    longest->blocked = std::max(
+        longest->blocked,
+        LongestSilence(CallsOf(result, streams, stream), write_outages));
+  }
+  if (!longest || result.liveness.clients_stopped <= streams.end())
+    return longest;
+  // Clients go on for a while if the load ends during an outage.
+  const Streams seen(result, result.liveness.clients_stopped);
+  if (seen.all().size() != streams.all().size()) return longest;
+  // While all clients wait for writes, they meet an outage of reads only later.
+  Nanos end = streams.end();
+  for (const reports::ServedStream& stream : seen.all()) {
+    if (!reads || stream.reads) continue;
+    for (const reports::Interval& outage : stream.service.outages()) {
+      if (outage.from_ns + stream.service.patience() < streams.end())
+        end = std::max(end, outage.to_ns);
+    }
+  }
+  for (std::size_t i = 0; i < seen.all().size(); ++i) {
+    if (seen.all()[i].reads != reads) continue;
+    for (const reports::Interval& outage :
+         JoinedOutages(result, seen, seen.all()[i])) {
+      if (outage.from_ns < end) consider(outage, i);
+    }
+  }
+  return longest;
+}
+
 std::optional<reports::Interval> OutageUntil(const reports::Service& service,
                                              Nanos at) {
   for (const reports::Interval& outage : service.outages()) {

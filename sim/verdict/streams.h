@@ -82,6 +82,22 @@ struct PlannedLoad {
 };
 PlannedLoad PlannedLoadOf(const WorkloadSpec& workload, Nanos end);
 
+// The longest wait for a successful write, or read, that began during the load.
+struct LongestOutage {
+  reports::Interval time;
+  std::size_t stream = 0;  // in Streams::all()
+  // The load ended during an outage, so a longer one is possible.
+  bool goes_on = false;
+  // For reads: the longest time without one while the clients were waiting for
+  // writes. Whether reads were available then is unknown.
+  Nanos blocked = 0;
+};
+// The one definition for limits, reports and comparisons. `streams` measures
+// the load. Nullopt if the load has no such calls.
+std::optional<LongestOutage> LongestOutageOf(const RunResult& result,
+                                             const Streams& streams,
+                                             bool reads);
+
 // The outage that lasts until `at`, cut off at that time.
 std::optional<reports::Interval> OutageUntil(const reports::Service& service,
                                              Nanos at);

@@ -22,6 +22,18 @@ const Violation* Verdict::failing() const {
   return nullptr;
 }
 
+const Violation* Verdict::principal() const {
+  if (const Violation* const first = failing()) return first;
+  for (const Violation& violation : violations) {
+    if (violation.id == expected) return &violation;
+  }
+  if (!expected.empty() && !stopped) return nullptr;  // it did not appear
+  for (const Violation& violation : violations) {
+    if (violation.rule == Rule::kLostAcks) return &violation;
+  }
+  return permitted_loss ? &*permitted_loss : nullptr;
+}
+
 bool Verdict::passed() const {
   if (failing() != nullptr || undecided()) return false;
   // In a run that stopped early, the expected violation might have come later.

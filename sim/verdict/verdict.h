@@ -16,47 +16,9 @@
 #include "sim/verdict/coverage.h"
 #include "sim/verdict/lost_values.h"
 #include "sim/verdict/service_level.h"
+#include "sim/verdict/violation.h"
 
 namespace wringer::sim {
-
-enum class RuleStatus : std::uint8_t {
-  kHeld,      // it could have been broken, and was not
-  kViolated,  // with a waiver, this does not fail the run
-  kUntested,  // nothing in the run could have broken it, or it was turned off
-  kUndecided,
-};
-// "held", "violated", "untested", "undecided".
-Slice RuleStatusName(RuleStatus status);
-
-inline constexpr std::size_t kNoEvidence = ~std::size_t{0};
-
-struct RuleResult {
-  Rule rule;
-  RuleStatus status = RuleStatus::kHeld;
-  std::optional<Waiver> waiver{};  // why it need not hold
-  // An index into the list that has the rule's evidence: Verdict::checks,
-  // ExpectSpec::marks, the timeline, or the findings, defects, halts, mutants,
-  // ledger, outages, unanswered requests, unready nodes or unfinished work of
-  // the RunResult. It may be kNoEvidence unless the rule is violated or
-  // undecided.
-  std::size_t evidence = 0;
-
-  // True if a violation would have failed the run.
-  bool tested() const {
-    return !waiver &&
-           (status == RuleStatus::kHeld || status == RuleStatus::kViolated);
-  }
-};
-
-struct Violation {
-  std::string id;  // "safety/lost-ack"
-  RuleResult result;
-  // For a checker: an index into CheckResult::findings, if it has any.
-  std::optional<std::size_t> finding{};
-  // It does not fail the run: the scenario expects it, or the design does not
-  // guarantee the rule.
-  bool waived = false;
-};
 
 // What became of one key of [expect].
 struct ExpectationResult {
@@ -82,14 +44,17 @@ struct Verdict {
   // A rule has several results if it has several pieces of evidence.
   std::vector<RuleResult> rules;
   // The violation that explains the others comes first, waived ones come last.
+  // An id appears once for each halt, assertion, or fate of lost writes.
   std::vector<Violation> violations;
+  // Lost writes that the design or the scenario permits, if they are not among
+  // the violations.
+  std::optional<Violation> permitted_loss;
   Recovery recovery = Recovery::kNotTested;
   // One for each key that the scenario has written in [expect].
   std::vector<ExpectationResult> expectations;
 
   // ---- evidence that is not in the RunResult ----
   std::vector<reports::CheckResult> checks;
-  std::vector<LostValue> lost_values;  // of a black box
   ServiceLevel service_level;
   // The guarantees that the design may violate under the faults of the run, and
   // without any fault, as bits of Guarantee (sim/scenario/rules/guarantees.h).
@@ -121,18 +86,13 @@ struct Verdict {
   // Set if the scenario says that a violation must appear.
   std::string expected;
   bool expected_seen = false;
-  // Which rule the first violation broke, the role of the node that broke it,
-  // and the phase the node was in; see signature.h.
-  std::string rule;
-  std::string role;
-  std::string phase;
-  // What tells bugs apart that break the same rule; see signature.h.
-  std::string message;
-  std::string circumstance;
-
   // The first violation that fails the run; null if none does.
   const Violation* failing() const;
+  // The violation that all outputs are about: failing(), or else the expected
+  // one, or else the permitted loss. Null if there is none.
+  const Violation* principal() const;
   bool passed() const;
+  bool failed() const { return !passed() && !undecided(); }
   // Neither passed nor failed.
   bool undecided() const {
     return failing() == nullptr &&
@@ -143,6 +103,11 @@ struct Verdict {
   bool Shows(Slice id) const;
   // The first result of the rule; null if it did not apply.
   const RuleResult* Find(Rule wanted) const;
+  // Null unless a checker has made the result, and is in `checks`.
+  const reports::CheckResult* CheckOf(const RuleResult& result) const {
+    const CheckEvidence* const found = result.Get<CheckEvidence>();
+    return found == nullptr ? nullptr : &checks[found->check];
+  }
 };
 
 }  // namespace wringer::sim

@@ -53,7 +53,7 @@ void CountMessages(const RunResult& result, Nanos load,
     const Slice text = ConstantPart(entry);
     // A message that does not recur is probably a late part of the start.
     if (at <= 0 || at >= load || entry.count < 2 || IsClient(entry.node) ||
-        !IsDistinct(text, result) || IsAboutConnectivity(text)) {
+        !IsDistinct(text, result)) {
       continue;
     }
     (*counts)[{"", "", Site::Phase::kLoad, std::string(text)}] += entry.count;

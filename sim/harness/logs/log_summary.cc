@@ -81,13 +81,14 @@ LogLevel LevelOf(Slice line) {
                                                : LogLevel::kInfo;
 }
 
-bool IsAboutConnectivity(Slice line) {
-  return HasStem(
-      line,
-      {"connect", "reconnect",   "disconnect", "dial",        "socket",
-       "tcp",     "timeout",     "timed out",  "deadline",    "unreachable",
-       "peer",    "broken pipe", "closed",     "eof",         "heartbeat",
-       "leader",  "elect",       "no answer",  "no response", "took too long"});
+std::vector<std::string> LogSummary::PatternsSince(NodeId node,
+                                                   Nanos since) const {
+  std::vector<std::string> patterns;
+  for (const LogEntry& entry : entries_) {
+    if (entry.node == node && entry.last_at >= since)
+      patterns.push_back(entry.pattern);
+  }
+  return patterns;
 }
 
 void LogSummary::Add(NodeId node, Nanos at, Slice line) {

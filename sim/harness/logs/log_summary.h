@@ -25,12 +25,9 @@ std::string LogTemplate(Slice line);
 
 enum class LogLevel : std::uint8_t { kInfo, kWarning, kError };
 
-// Estimates the level from keywords, because log formats differ.
+// Estimates the level from keywords, because log formats differ. It may only
+// decide which lines a report highlights.
 LogLevel LevelOf(Slice line);
-
-// True for a message about connections, timeouts or elections. Correct programs
-// emit these after any fault, so they do not identify a bug.
-bool IsAboutConnectivity(Slice line);
 
 // All lines of one node that have the same template. Times count from the boot.
 struct LogEntry {
@@ -48,6 +45,8 @@ class LogSummary {
  public:
   void Add(NodeId node, Nanos at, Slice line);
 
+  // The templates of what the node has printed at `since` or later.
+  std::vector<std::string> PatternsSince(NodeId node, Nanos since) const;
   // Sorted by `first_at`.
   const std::vector<LogEntry>& entries() const { return entries_; }
 

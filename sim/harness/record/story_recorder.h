@@ -30,7 +30,7 @@ struct StoryQuestion {
   // Set if a read returned `older`, although `newer` was written after it.
   reports::Tag older = 0;
   reports::Tag newer = 0;
-  std::string evidence{};      // the sentences of the oracles
+  std::vector<std::uint64_t> transactions{};  // attempts that oracles name
   Nanos incomplete_move = -1;  // when a shard arrived incomplete; -1: never
   bool about_copies = false;   // the wrong step miscounts the copies of `entry`
   bool about_state = false;    // the data of a replica is wrong

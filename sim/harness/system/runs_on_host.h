@@ -57,7 +57,7 @@ struct StoppedNode {
 
 struct StoppedRun {
   std::string moment{};  // "at 1.2 s (event 4711)"
-  std::string halt{};    // Halt::text(), if that has stopped the run
+  std::string halt{};    // Halt::Text(), if that has stopped the run
   // The chosen nodes that are up; if there is none, the first that is down.
   std::vector<StoppedNode> nodes{};
 };
@@ -113,6 +113,8 @@ class RunsOnHost {
   // Writes into the capsule what the run has used of this machine. Reads all
   // those files.
   virtual void NoteHost(const RunResult& result, Scenario* capsule) const = 0;
+  // Undoes NoteHost, for a scenario that is to test later builds.
+  virtual void ForgetHost(Scenario* capsule) const { capsule->host.reset(); }
   // One sentence for each of these things that is different here and now.
   virtual std::vector<std::string> HostChanges(
       const Scenario& capsule) const = 0;

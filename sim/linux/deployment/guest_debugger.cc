@@ -94,7 +94,7 @@ void GuestDebugger::Stop(const Halt* halt) {
   StoppedRun run{.moment = absl::StrCat("at ", TimeText(world.scenario_now()),
                                         booting ? " s of the boot" : " s",
                                         " (event ", world.events_run(), ")"),
-                 .halt = halt != nullptr ? halt->text() : ""};
+                 .halt = halt != nullptr ? halt->Text() : ""};
   // A shell may change the node's files, so the run must not go on.
   testbed_.loop.StopNow(RunEnd::kStopped);
   std::vector<NodeId> nodes;

@@ -34,8 +34,9 @@ std::string SignalName(int signal) {
   }
 }
 
-std::string AfterLine(Slice line) {
-  return line.empty() ? "" : " after printing: " + reports::PrintableText(line);
+std::vector<std::string> PrintableFrames(std::vector<std::string> stack) {
+  for (std::string& frame : stack) frame = reports::PrintableText(frame);
+  return stack;
 }
 
 bool MayHang(const LivenessFacts& facts) {
@@ -141,7 +142,7 @@ bool GuestDeployment::AwaitsRestart() const {
 }
 
 void GuestDeployment::ForgetProcess(NodeId node) {
-  output_[node].ForgetCrash();
+  output_[node].OnStart(world().now());
   got_disk_error_.erase(node);
   debugger_->DiscardDump(node);
 }
@@ -259,12 +260,10 @@ void GuestDeployment::OnLine(const guest::OutputLine& line) {
 void GuestDeployment::OnSanitizerReport(
     NodeId node, const std::optional<SanitizerReport>& report) {
   if (!report) return;
-  std::string why = reports::PrintableText(report->what);
-  for (const std::string& frame : report->stack)
-    absl::StrAppend(&why, "\n  at ", reports::PrintableText(frame));
   AddHalt({.node = node,
            .at = report->at,
-           .why = std::move(why),
+           .message = reports::PrintableText(report->what),
+           .stack = PrintableFrames(report->stack),
            .faulted = true,
            .is_sanitizer_report = true});
 }
@@ -283,9 +282,11 @@ void GuestDeployment::OnDiskError(const guest::DiskError& error) {
 // halt that a fault waives must not hide an equal one that has no waiver.
 void GuestDeployment::AddHalt(Halt halt) {
   debugger_->OnHalt(halt);
+  halt.output = testbed().result.log.PatternsSince(
+      halt.node, output_[halt.node].started_at());
   const FaultDriver* const driver = testbed().driver;
   const bool undisturbed = driver == nullptr || driver->InForce().empty();
-  if (known_halts_.emplace(halt.text(), halt.disk_calls_succeeded, undisturbed)
+  if (known_halts_.emplace(halt.Text(), halt.disk_calls_succeeded, undisturbed)
           .second) {
     testbed().result.halts.push_back(std::move(halt));
   }
@@ -299,32 +300,35 @@ bool GuestDeployment::IsUnexpectedExit(const guest::CommandExit& exit) const {
              : exit.command.id == guests_->MainCommand(node);
 }
 
+Halt GuestDeployment::HaltOf(NodeId node, ProcessExit exit) {
+  const NodeOutput& output = output_[node];
+  return {.node = node,
+          .at = world().scenario_now(),
+          .exit = std::move(exit),
+          .message = reports::PrintableText(output.LastWords(world().now())),
+          .message_is_last_line = !output.HasCrashMessage(world().now())};
+}
+
 void GuestDeployment::OnExit(const guest::CommandExit& exit) {
   if (!IsUnexpectedExit(exit)) return;
   const NodeId node = exit.command.node;
   const bool setup = exit.command.role == guest::Command::Role::kSetup;
-  last_exit_ = {
-      .node = node,
-      .at = world().scenario_now(),
-      .why = absl::StrCat(
-          setup ? "`setup`" : "the program", " exited with code ", exit.code,
-          AfterLine(output_[node].ReasonForExit(world().now()))),
-      .disk_calls_succeeded = !got_disk_error_.contains(node)};
+  last_exit_ = HaltOf(
+      node, {setup ? "`setup`" : "the program", ProcessExit::Code{exit.code}});
+  last_exit_->disk_calls_succeeded = !got_disk_error_.contains(node);
   AddHalt(*last_exit_);
   Kill(node, Death::kProcess, {});
 }
 
 void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {
-  const std::string what = absl::StrCat(reports::PrintableText(crash.program),
-                                        " died of ", SignalName(crash.signal));
-  std::string why =
-      what + AfterLine(output_[crash.node].LastWords(world().now()));
+  Halt halt =
+      HaltOf(crash.node, {reports::PrintableText(crash.program),
+                          ProcessExit::Signal{SignalName(crash.signal)}});
+  halt.stack = PrintableFrames(crash.stack);
+  const std::string what = halt.exit->Text();
   Log(crash.node, absl::StrCat(kOwnLinePrefix, what));
-  for (const std::string& frame : crash.stack) {
-    const std::string line = "  at " + reports::PrintableText(frame);
-    Log(crash.node, absl::StrCat(kOwnLinePrefix, line));
-    absl::StrAppend(&why, "\n", line);
-  }
+  for (const std::string& frame : halt.stack)
+    Log(crash.node, absl::StrCat(kOwnLinePrefix, "  at ", frame));
   if (crash.dump) Abort(crash.dump->status());
   const std::vector<std::string>& allowed = scenario().expect.crashes;
   if (absl::c_linear_search(allowed, crash.program) ||
@@ -336,12 +340,10 @@ void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {
     return;
   }
   has_crashed_ = true;
-  const bool faulted = crash.signal != SIGABRT || ReportsMemoryCorruption(why);
-  AddHalt({.node = crash.node,
-           .at = world().scenario_now(),
-           .why = std::move(why),
-           .faulted = faulted,
-           .disk_calls_succeeded = !crash.after_disk_error});
+  halt.faulted =
+      crash.signal != SIGABRT || ReportsMemoryCorruption(halt.message);
+  halt.disk_calls_succeeded = !crash.after_disk_error;
+  AddHalt(std::move(halt));
 }
 
 // ---- the result ----

@@ -106,6 +106,7 @@ class GuestDeployment : public BlackBox {
   void OnDiskError(const guest::DiskError& error);
   void LogLastLines(const std::vector<guest::OutputLine>& lines);
   void AddRemarks();
+  Halt HaltOf(NodeId node, ProcessExit exit);
   void AddHalt(Halt halt);
   void KeepNodes();
   void StopDiskPeers(NodeId node, Death death);

@@ -23,15 +23,14 @@ class NodeOutput {
   std::string LastLine() const { return last_.empty() ? "" : last_.back(); }
   // Why the program died at `now`: its panic message, or else LastLine().
   std::string LastWords(Nanos now) const;
-  // The same for a program that has exited by itself. Lines that only announce
-  // the exit are skipped. If the last line has the level "info", an error
-  // shortly before it is preferred.
-  std::string ReasonForExit(Nanos now) const;
+  bool HasCrashMessage(Nanos now) const { return !crash_.Text(now).empty(); }
   // A new process starts, so earlier messages do not explain its death.
-  void ForgetCrash() {
+  void OnStart(Nanos now) {
     crash_ = {};
     lines_of_process_ = 0;
+    started_at_ = now;
   }
+  Nanos started_at() const { return started_at_; }
   // A few of the last lines, each indented and after a newline.
   std::string Tail() const;
   // Each line begins with its time, counted from `zero`.
@@ -41,7 +40,7 @@ class NodeOutput {
   CrashMessage crash_;
   std::deque<std::string> last_;
   std::size_t lines_of_process_ = 0;
-  std::size_t lines_of_burst_ = 0;  // since the last pause in the output
+  Nanos started_at_ = 0;
   Nanos last_at_ = 0;
   std::vector<std::pair<Nanos, std::string>> kept_;
 };

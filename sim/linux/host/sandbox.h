@@ -38,7 +38,7 @@ struct SandboxPlan {
 };
 
 // The source of a node's mounts. A sweep finds the memory of each node by it
-// (campaign/worker_memory.h).
+// (triage/worker_memory.h).
 inline std::string MountLabel(const std::string& host_name) {
   return "wringer:" + host_name;
 }

@@ -25,7 +25,7 @@
 
 namespace wringer::sim::guest {
 
-class AioContext;  // calls/aio_calls.cc
+class AioContext;  // syscalls/aio_calls.cc
 class Kernel;
 struct Process;
 

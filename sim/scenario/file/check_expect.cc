@@ -61,7 +61,7 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
        {std::pair("expect.write_outage", e.write_outage),
         std::pair("expect.read_outage", e.read_outage)}) {
     if (limit < s.run.length) continue;
-    diagnostics->Error(path, "no outage can be longer than the run",
+    diagnostics->Error(path, "the limit must be shorter than the load",
                        "lower the limit, or raise run.length");
   }
   if (e.throughput != unset.throughput && !e.throughput.min) {

@@ -127,7 +127,9 @@ void SeedCodec::Read(const DocValue& value, const Field& field,
   }
 }
 std::optional<std::string> SeedCodec::Write(const std::uint64_t& value) {
-  return absl::StrFormat("\"0x%x\"", value);
+  // An integer of TOML has only 63 bits.
+  return value >> 63 == 0 ? SeedText(value)
+                          : absl::StrCat("\"", SeedText(value), "\"");
 }
 std::string SeedCodec::Json(const Field&) {
   return "{\"anyOf\": [{\"type\": \"integer\", \"minimum\": 0}, "

@@ -36,6 +36,9 @@ const Table& RandomFaultsTable();
 const Table& FuzzTable();
 const Table& ExpectTable();
 const Table& RegressionTable();
+const Table& SignatureTable();
+const Table& KnownTable();
+const Table& ShrunkFromTable();
 const Table& CapsuleTable();
 const Table& MatrixTable();
 

@@ -166,7 +166,7 @@ const Table& BlackBoxTable() {
         Only(CommonTable(),
              {"format", "system", "name", "about", "tags", "seed", "run",
               "cluster", "network", "disk", "clocks", "workload", "faults",
-              "expect", "fuzz", "regression", "capsule"});
+              "expect", "fuzz", "regression", "known", "capsule"});
     for (Field& field : table.fields) {
       if (field.key == "run") field.table = PlainRunTable;
       if (field.key == "workload") field.table = PlainWorkloadTable;

@@ -388,7 +388,68 @@ const Table& RegressionTable() {
                                    "seed and commit at which the bug was found",
                                    "\"seed 0x5eed11, 1a2b3c4\""),
        Value<TextCodec, &S::fixed_in>("fixed_in", "commit that fixed the bug",
-                                      "\"5d6e7f8\"")});
+                                      "\"5d6e7f8\""),
+       Value<StringListCodec, &S::scenarios>(
+           "scenarios",
+           "for a file in `kept/`: the scenarios next to that directory whose "
+           "sweeps run this file first",
+           "[\"first.toml\"]")});
+  return kTable;
+}
+
+const Table& SignatureTable() {
+  using S = Signature;
+  static const Table kTable = Section<S>(
+      "The symptom of a failure. In `known.match`, an omitted key matches "
+      "anything.",
+      {Value<TextCodec, &S::rule>("rule", "the violation", "\"liveness/halt\"")
+           .Required(),
+       Value<Maybe<Count32>, &S::exit>("exit", "exit code of the process", "1"),
+       Value<Maybe<TextCodec>, &S::signal>(
+           "signal", "signal that killed the process", "\"SIGSEGV\""),
+       Value<Maybe<TextCodec>, &S::stack>("stack",
+                                          "text in the top three stack frames",
+                                          "\"append < commit\""),
+       Value<Maybe<TextCodec>, &S::log>("log",
+                                        "text in the node's output since its "
+                                        "last start; numbers are ignored",
+                                        "\"log has a gap\""),
+       Value<Maybe<TextCodec>, &S::fate>(
+           "fate",
+           "what became of a lost write, or where a phantom value came from",
+           "\"unsynced\""),
+       Value<Maybe<TextCodec>, &S::name>("name",
+                                         "name of the assertion or workload",
+                                         "\"the files match\"")});
+  return kTable;
+}
+
+const Table& KnownTable() {
+  using S = KnownSpec;
+  static const Table kTable = Section<S>(
+      "Marks a kept failure as known: runs that match it do not fail a sweep. "
+      "Written by `wringer keep --known`.",
+      {Value<TextCodec, &S::reason>("reason", "why the failure is accepted",
+                                    "\"issue 123\""),
+       Value<Maybe<ShareCodec>, &S::max_rate>(
+           "max_rate",
+           "a sweep fails if significantly more of a scenario's runs match",
+           "\"15%\""),
+       Rows<&S::match>(
+           "match", SignatureTable,
+           "a run is known if each of its violations matches a row")});
+  return kTable;
+}
+
+const Table& ShrunkFromTable() {
+  using S = ShrunkFrom;
+  static const Table kTable = Section<S>(
+      "The run from which this one was shrunk.",
+      {Value<SeedCodec, &S::seed>("seed", "its seed"),
+       Value<Count64, &S::faults>("faults", "number of faults that fired"),
+       Value<Count64, &S::operations>("operations", "number of operations"),
+       Value<FlagCodec, &S::complete>(
+           "complete", "false if the budget for shrinking ran out")});
   return kTable;
 }
 
@@ -439,6 +500,15 @@ const Table& CapsuleTable() {
                                        "\"safety/lost-ack\""),
        Value<TextCodec, &S::fingerprint>("fingerprint",
                                          "fingerprint of the failure bucket"),
+       SubTable<&S::signature>("signature", SignatureTable),
+       SubTable<&S::shrunk_from>("shrunk_from", ShrunkFromTable),
+       Value<StringListCodec, &S::scenarios>(
+           "scenarios", "scenario files that showed the failure",
+           "[\"first.toml\"]"),
+       Value<Count64, &S::runs>(
+           "runs", "runs of the scenario in the sweep that found the failure"),
+       Value<Count64, &S::failed_runs>("failed_runs",
+                                       "how many of them showed the failure"),
        Value<TextCodec, &S::summary>("summary",
                                      "one-line summary of the failure"),
        Value<DurationCodec, &S::at>("at",
@@ -484,6 +554,7 @@ const Table& CommonTable() {
        SubTable<&S::expect>("expect", ExpectTable),
        SubTable<&S::fuzz>("fuzz", FuzzTable),
        SubTable<&S::regression>("regression", RegressionTable),
+       SubTable<&S::known>("known", KnownTable),
        SubTable<&S::matrix>("matrix", MatrixTable),
        SubTable<&S::capsule>("capsule", CapsuleTable)});
   return kTable;

@@ -196,7 +196,7 @@ class Node : private env::MessageReceiver, private env::TimerTarget {
   Operation BeginCompareAndSet(Slice key, Slice expected);
   Transaction BeginTransaction();
 
-  // ---- for people: both appear on the page and in `explain` ----
+  // ---- for people: both appear in the HTML report, and with -v ----
   void Log(Slice text);
   // Faults can aim at the states "leader" and "follower".
   void SetState(Slice state);

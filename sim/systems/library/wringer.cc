@@ -9,12 +9,10 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "sim/campaign/sweep/generated_run.h"
-#include "sim/cli/command_line.h"
-#include "sim/explain/report/program.h"
 #include "sim/campaign/run_and_judge.h"
+#include "sim/campaign/sweep/generated_run.h"
+#include "sim/explain/report/program.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "sim/cli/library/serve.h"
 #include "sim/systems/library/simulated.h"
 
 namespace wringer {
@@ -34,8 +32,8 @@ void PrintSeed(int signal) {
 std::string FailureText(const sim::RunRecord& record) {
   if (record.verdict == sim::RunVerdict::kPassed) return "";
   return absl::StrCat(
-      record.violation.empty() ? "inconclusive" : record.violation, ": ",
-      record.summary);
+      record.signature.rule.empty() ? "inconclusive" : record.signature.rule,
+      ": ", record.summary);
 }
 
 enum class Runs : std::uint8_t {
@@ -133,17 +131,6 @@ Simulation& Simulation::StoreClients(std::uint32_t count, Connect connect) {
   parts_.clients = count;
   parts_.store = std::move(connect);
   return *this;
-}
-
-int Simulation::Main(int argc, char** argv) const {
-  WR_CHECK_MSG(parts_.servers > 0, "call Servers() first");
-  if (argc > 1 && Slice(argv[1]) == "serve") {
-    return sim::Serve(parts_, {argv + 2, argv + argc});
-  }
-  const sim::LibrarySystem system(&parts_);
-  const sim::SystemRegistration known(&system,
-                                      sim::SystemRegistration::kDefault);
-  return cli::MainOfOneSystem(argc, argv);
 }
 
 std::string Simulation::FirstFailure(std::uint64_t seeds,

@@ -382,10 +382,11 @@ absl::Status ProgramsDeployment::Boot() {
   }
   if (problem.empty()) problem = AwaitFirstWrite();
   if (const std::optional<Halt>& exit = last_exit()) {
-    const std::string why =
-        exit->why.substr(0, exit->why.find(" after printing: "));
-    const Slice advice = why.ends_with(" code 0") ? kForegroundAdvice : "";
-    problem = absl::StrCat(NodeName(exit->node), " did not start: ", why,
+    const bool succeeded =
+        std::get<ProcessExit::Code>(exit->exit->status).value == 0;
+    const Slice advice = succeeded ? kForegroundAdvice : "";
+    problem = absl::StrCat(NodeName(exit->node),
+                           " did not start: ", exit->exit->Text(),
                            ". Last output:", output(exit->node).Tail(),
                            guests().ExplainFailedStart(exit->node, advice));
   }
@@ -624,7 +625,7 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
   // fault that has caused this makes one when it ends.
   if ((DiskOwner(node).disk().read_only() &&
        testbed().driver->InForce().empty()) ||
-      !restarts_->OnExit(exit, output(node).ReasonForExit(world().now()))) {
+      !restarts_->OnExit(exit, output(node).LastWords(world().now()))) {
     return false;
   }
   said_ready_.erase(node);

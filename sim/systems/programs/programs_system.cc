@@ -129,6 +129,14 @@ class ProgramsSystem final : public GuestSystem, public NamesNodes {
     }
   }
 
+  void ForgetHost(Scenario* capsule) const override {
+    GuestSystem::ForgetHost(capsule);
+    if (Programs(*capsule).bundle)
+      return;  // it finds its images by their digests
+    for (GuestSpec& group : capsule->own.As<ProgramsSpec>().guests)
+      group.image_digest.clear();
+  }
+
   std::vector<std::string> HostChanges(const Scenario& capsule) const override {
     std::vector<std::string> changes = GuestSystem::HostChanges(capsule);
     for (const GuestSpec& group : Programs(capsule).guests) {

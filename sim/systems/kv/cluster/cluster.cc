@@ -685,13 +685,13 @@ void Cluster::OnHalted(const replica::ReplicaHalted& halted) {
   const Slice why = halted.why.message();
   // A node that is restarted may halt for the same reason many times.
   const bool known = absl::c_any_of(halts_, [&](const Halt& halt) {
-    return halt.node == halted.node && halt.why == why;
+    return halt.node == halted.node && halt.message == why;
   });
   if (!known) {
     const DiskStats& disk = FindProcess(halted.node)->disk().stats();
     halts_.push_back({.node = halted.node,
                       .at = world_->scenario_now(),
-                      .why = std::string(why),
+                      .message = std::string(why),
                       .diverged = halted.diverged,
                       .disk_was_full = disk.no_space_errors > 0});
   }

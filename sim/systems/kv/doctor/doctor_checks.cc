@@ -14,16 +14,16 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/counted.h"
 #include "engine/base/marks.h"
+#include "sim/campaign/run_and_judge.h"
 #include "sim/campaign/sweep/build_id.h"
-#include "sim/triage/files.h"
 #include "sim/campaign/sweep/host.h"
-#include "sim/triage/worker_pool.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/program.h"
-#include "sim/campaign/run_and_judge.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/names.h"
 #include "sim/systems/kv/doctor/self_test.h"
+#include "sim/triage/files.h"
+#include "sim/triage/worker_pool.h"
 
 namespace wringer::sim {
 namespace {
@@ -138,7 +138,7 @@ Diagnosis CheckRepeat() {
       same, "repeat",
       same ? absl::StrCat("two runs of ", CountText(first->events),
                           " events, same digest ", DigestText(first->digest))
-           : "two runs with the same seed diverged; wringer verify shows where",
+           : "two runs with the same seed diverged; see wringer replay --twice",
       kNotDeterministic);
 }
 
@@ -181,13 +181,13 @@ Diagnosis CheckCanary() {
       return Judged(
           false, "canary",
           absl::StrCat("false positive without the planted bug, seed ", seed,
-                       ": ", clean.violation, " ", clean.summary));
+                       ": ", clean.signature.rule, " ", clean.summary));
     }
     if (!caught.empty()) continue;
     const RunRecord record = RunAndJudge({sick, seed, ""});
     if (record.verdict != RunVerdict::kFailed) continue;
     caught = absl::StrCat("planted ", name, " caught after ",
-                          Counted(seed, "run"), ": ", record.violation);
+                          Counted(seed, "run"), ": ", record.signature.rule);
   }
   if (caught.empty()) {
     return Judged(false, "canary",

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/explain/report/exit_code.h"
+#include "sim/verdict/exit_code.h"
 
 namespace wringer::sim {
 

@@ -11,7 +11,6 @@
 #include "engine/base/marks.h"
 #include "reports/report/figures.h"
 #include "sim/scenario/names.h"
-#include "sim/systems/kv/explain/why_unserved.h"
 #include "sim/systems/kv/run/kv_result.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 
@@ -33,14 +32,13 @@ void TellConfigLoss(const JudgedRun& run, Lines* lines) {
            "it lost data, so it may appoint a primary that lacks "
            "acknowledged writes",
            Kv(run.result).term_reused
-               ? "; an epoch was reused, so the oracles stopped checking"
+               ? "; an epoch was reused, so the internal checks stopped"
                : ""),
        ""});
 }
 
 // Reports how long writes waited for the storage engine, if that was more
-// than 1% of the load's duration. This explains slow writes that no fault
-// explains.
+// than 1% of the load's duration.
 void TellStalls(const JudgedRun& run, Lines* lines) {
   const std::map<NodeId, Nanos>& stalled = Kv(run.result).stalled;
   const auto most = std::ranges::max_element(
@@ -78,14 +76,32 @@ std::string KeptLogText(const Scenario& scenario, const RunResult& result) {
                                    " of snapshots still had to be sent"));
 }
 
-}  // namespace
-
-Reason KvExplainer::WhyUnserved(const Scenario& scenario,
-                                const RunResult& result, const Streams& streams,
-                                const reports::ServedStream& stream,
-                                const reports::Interval& time) const {
-  return WhyClusterUnserved(scenario, result, streams, stream, time);
+// A node received snapshots for much of the load, and the faults do not explain
+// their number.
+std::string SnapshotsText(const RunResult& result) {
+  std::uint64_t count = 0;
+  for (const auto& [mark, times] : result.marks) {
+    if (mark == Mark::kRaftSnapshotInstalled ||
+        mark == Mark::kPrimaryBackupSnapshot) {
+      count += times;
+    }
+  }
+  if (count < 5 + result.ledger.entries().size()) return "";
+  for (const NodeCurve& curve : result.curves.nodes) {
+    const Nanos busy = result.curves.bucket *
+                       absl::c_count_if(curve.work, [](const NodeWork& work) {
+                         return work.received > 0;
+                       });
+    if (4 * busy < result.load_ended) continue;
+    return absl::StrCat("replicas needed ", Counted(count, "snapshot"),
+                        ", and ", NodeName(curve.node), " spent ",
+                        reports::ShortDuration(busy),
+                        " receiving them; see replication.keep_log");
+  }
+  return "";
 }
+
+}  // namespace
 
 std::string KvExplainer::Describe(const JudgedRun& run,
                                   const RuleResult& result) const {
@@ -120,38 +136,12 @@ std::string KvExplainer::Describe(const JudgedRun& run,
   return absl::StrJoin(parts, "; ");
 }
 
-// A node received snapshots for much of the load, and the faults do not explain
-// their number.
-std::string KvExplainer::HiddenWork(const RunResult& result) const {
-  std::uint64_t count = 0;
-  for (const auto& [mark, times] : result.marks) {
-    if (mark == Mark::kRaftSnapshotInstalled ||
-        mark == Mark::kPrimaryBackupSnapshot) {
-      count += times;
-    }
-  }
-  if (count < 5 + result.ledger.entries().size()) return "";
-  for (const NodeCurve& curve : result.curves.nodes) {
-    const Nanos busy = result.curves.bucket *
-                       absl::c_count_if(curve.work, [](const NodeWork& work) {
-                         return work.received > 0;
-                       });
-    if (4 * busy < result.load_ended) continue;
-    return absl::StrCat(
-        "replicas needed ", Counted(count, "snapshot"), ", and ",
-        NodeName(curve.node), " spent ", reports::ShortDuration(busy),
-        " receiving them: the leader may be truncating its log faster than a "
-        "snapshot can be transferred; see replication.keep_log");
-  }
-  return "";
-}
-
 void KvExplainer::AddRemarks(const JudgedRun& run, Lines* lines) const {
   const auto tell = [lines](const char* name, std::string text) {
     if (text.empty()) return;
     lines->push_back({LineSign::kNeutral, name, std::move(text), ""});
   };
-  tell("snapshots", HiddenWork(run.result));
+  tell("snapshots", SnapshotsText(run.result));
   TellConfigLoss(run, lines);
   TellStalls(run, lines);
   tell("kept log", KeptLogText(run.scenario, run.result));

@@ -11,15 +11,10 @@ namespace wringer::sim {
 
 class KvExplainer final : public Explainer {
  public:
-  Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
-                     const Streams& streams,
-                     const reports::ServedStream& stream,
-                     const reports::Interval& time) const override;
   std::string Describe(const JudgedRun& run,
                        const RuleResult& result) const override;
   void AddRemarks(const JudgedRun& run,
                   std::vector<reports::VerdictLine>* lines) const override;
-  std::string HiddenWork(const RunResult& result) const override;
 };
 
 }  // namespace wringer::sim

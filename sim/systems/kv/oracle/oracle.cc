@@ -22,7 +22,7 @@ bool Alike(const Finding& a, const Finding& b) {
 }  // namespace
 
 void FindingLog::AddAt(Nanos at, NodeId node, Slice rule, std::string text,
-                       LogIndex entry) {
+                       LogIndex entry, Subject subject) {
   ++total_;
   // The first finding of a rule is always kept, because the verdict needs it.
   const auto same_rule = [rule](const Finding& f) { return f.rule == rule; };
@@ -32,7 +32,9 @@ void FindingLog::AddAt(Nanos at, NodeId node, Slice rule, std::string text,
                   .node = node,
                   .rule = std::string(rule),
                   .text = std::move(text),
-                  .entry = entry};
+                  .entry = entry,
+                  .key = std::string(subject.key),
+                  .transaction = subject.transaction};
   const auto alike = absl::c_count_if(
       findings_, [&](const Finding& f) { return Alike(f, finding); });
   if (alike < kKeptAlike) findings_.push_back(std::move(finding));

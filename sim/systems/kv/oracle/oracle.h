@@ -29,6 +29,11 @@ namespace wringer::sim {
 
 class FindingLog {
  public:
+  struct Subject {
+    Slice key{};
+    std::uint64_t transaction = 0;
+  };
+
   explicit FindingLog(const World* world) : world_(world) {}
   // Counts the finding, and keeps it unless the log is full (kKept) or already
   // has several similar findings. With `cold`, the compiler moves the callers'
@@ -39,7 +44,12 @@ class FindingLog {
   }
   // Like Add, for a violation that happened at the earlier time `at`.
   [[gnu::cold]] void AddAt(Nanos at, NodeId node, Slice rule, std::string text,
-                           LogIndex entry = {});
+                           LogIndex entry = {}, Subject subject = {Slice(), 0});
+  // Like Add, for a finding about a key or a transaction.
+  [[gnu::cold]] void AddAbout(Subject subject, NodeId node, Slice rule,
+                              std::string text, LogIndex entry = {}) {
+    AddAt(world_->scenario_now(), node, rule, std::move(text), entry, subject);
+  }
   // Call it where a violation of the rule would have been found.
   void Checked(Rule rule) { uses_[std::size_t(rule)].checked = true; }
   // Call it when an oracle stops checking these rules for the rest of the run.

@@ -105,10 +105,4 @@ void EntryPath::Reports::OnApplied(const replica::EntryApplied& applied) {
             "");
 }
 
-void EntryPath::Reports::OnRole(const replica::RoleChanged& role) {
-  if (role.role != replication::Role::kLeader) return;
-  path->Add(role.node, absl::StrCat("becomes leader, term ", role.term.value()),
-            "");
-}
-
 }  // namespace wringer::sim

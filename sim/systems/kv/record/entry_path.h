@@ -36,7 +36,6 @@ class EntryPath final : public CausalPath, public ClusterObserver {
     explicit Reports(EntryPath* to) : path(to) {}
     void OnPromise(const replica::PromisingMessageSent& promise) override;
     void OnApplied(const replica::EntryApplied& applied) override;
-    void OnRole(const replica::RoleChanged& role) override;
     EntryPath* const path;
   };
   // The state of one entry on one replica.

@@ -115,8 +115,7 @@ std::vector<OpId> TxnStory::Chosen() const {
   Nanos longest = std::max(kLongLock, (question_.until - question_.from) / 3);
   for (const auto& [number, attempt] : attempts_) {
     if (attempt.at_entry ||
-        absl::StrContains(question_.evidence,
-                          absl::StrCat("transaction ", number.value()))) {
+        absl::c_linear_search(question_.transactions, number.value())) {
       named.push_back(number);
     }
     if (attempt.tag != 0 &&

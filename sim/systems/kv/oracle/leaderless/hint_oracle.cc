@@ -41,8 +41,8 @@ void HintOracle::OnHint(const replica::StoreChanged& change) {
   log_->Checked(Rule::kHint);
   if (EverHeld(change.owner, change.key, hint.version)) return;
   if (world_->now() - hint.since >= promises_.hint_ttl / 2) return;
-  log_->Add(
-      change.node, "hint",
+  log_->AddAbout(
+      {change.key}, change.node, "hint",
       absl::StrCat("dropped its hint for ", NodeName(change.owner),
                    ", which never held that version of \"", change.key, "\""));
 }
@@ -67,9 +67,9 @@ void HintOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
   const bool any = answer.given.kind == WriteLevelKind::kAny;
   if (any && answer.asked.kind != WriteLevelKind::kAny &&
       !promises_.hints_count) {
-    log_->Add(answer.node, "hint",
-              absl::StrCat("counted hints for a write of \"", answer.key,
-                           "\" whose level counts only owners"));
+    log_->AddAbout({answer.key}, answer.node, "hint",
+                   absl::StrCat("counted hints for a write of \"", answer.key,
+                                "\" whose level counts only owners"));
     return;
   }
   std::size_t copies = 0;
@@ -80,8 +80,8 @@ void HintOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
   }
   const std::size_t need = Need(answer);
   if (copies >= need) return;
-  log_->Add(
-      answer.node, "hint",
+  log_->AddAbout(
+      {answer.key}, answer.node, "hint",
       absl::StrCat("acknowledged a write of \"", answer.key, "\" with ", copies,
                    copies == 1 ? " durable copy" : " durable copies",
                    " instead of ", need));
@@ -110,9 +110,9 @@ void HintOracle::OnServing(const replica::ReplicaView& view) {
     // The tombstone may have been removed by garbage collection.
     if (now == nullptr && before.tombstone) continue;
     if (now != nullptr && now->version >= before.version) continue;
-    log_->Add(view.id, "store",
-              absl::StrCat("restarted without the version of \"", key,
-                           "\" that had been durable"));
+    log_->AddAbout({key}, view.id, "store",
+                   absl::StrCat("restarted without the version of \"", key,
+                                "\" that had been durable"));
     break;
   }
 }

@@ -38,8 +38,8 @@ void OverlapOracle::OnStoreChanged(const replica::StoreChanged& change) {
                               : copy.version < before.version;
     log_->Checked(Rule::kStore);
     if (!back) continue;
-    log_->Add(
-        change.node, "store",
+    log_->AddAbout(
+        {change.key}, change.node, "store",
         absl::StrCat(removed ? "removed \"" : "stored an older version of \"",
                      change.key, "\", although its disk had lost no data"));
   }
@@ -65,10 +65,11 @@ void OverlapOracle::CheckAge(const replica::StoreChanged& removal,
   const std::string must =
       forever ? "forever"
               : absl::StrCat("for ", keeps_tombstones_ / kMillisecond, " ms");
-  log_->Add(removal.node, "store",
-            absl::StrCat("purged the tombstone of \"", removal.key, "\" after ",
-                         age / kMillisecond, " ms, but must keep it ", must,
-                         ": a stale replica may resurrect the value"));
+  log_->AddAbout(
+      {removal.key}, removal.node, "store",
+      absl::StrCat("purged the tombstone of \"", removal.key, "\" after ",
+                   age / kMillisecond, " ms, but must keep it ", must,
+                   ": a stale replica may resurrect the value"));
 }
 
 void OverlapOracle::Forget(NodeId node) {
@@ -147,7 +148,8 @@ bool OverlapOracle::JudgeRead(const Answer& read) {
         read.at, read.by, "overlap",
         absl::StrCat("served a read of \"", read.key, "\" with ",
                      read.seen == OpId() ? "no value" : "a stale version",
-                     ", although ", holders, " held a newer version"));
+                     ", although ", holders, " held a newer version"),
+        {}, {read.key});
   }
   return met >= At(copies.acknowledged, read.called);
 }

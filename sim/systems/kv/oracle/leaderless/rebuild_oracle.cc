@@ -55,8 +55,8 @@ void RebuildOracle::OnStoreRead(const replica::StoreRead& read) {
   // Skip the check if the other nodes no longer hold the version: the key was
   // deleted, and its tombstone was garbage collected.
   if (!Rebuilds(read.node, read.key, version)) return;
-  log_->Add(
-      read.node, "rebuild",
+  log_->AddAbout(
+      {read.key}, read.node, "rebuild",
       absl::StrCat(
           "served a read of \"", read.key, "\" with ",
           read.held == nullptr ? "no value" : "a stale version",

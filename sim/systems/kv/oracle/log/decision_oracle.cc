@@ -50,8 +50,8 @@ void DecisionOracle::CheckTransaction(const replica::EntryApplied& applied,
       decisions_.try_emplace(step.txn().value(), step.commit);
   if (!is_new) log_->Checked(Rule::kDecision);
   if (is_new || known->second == step.commit) return;
-  log_->Add(
-      applied.node, "decision",
+  log_->AddAbout(
+      {.transaction = step.txn().value()}, applied.node, "decision",
       absl::StrCat(step.commit ? "committed" : "aborted",
                    " its part of transaction ", step.txn().value(), " at ",
                    PositionText(applied.position), ", but another group ",
@@ -79,12 +79,12 @@ void DecisionOracle::CheckOnce(const replica::EntryApplied& applied,
   const Slice other = first->second.position == now.position
                           ? "a replica with different data"
                           : "another group";
-  log_->Add(applied.node, "once",
-            absl::StrCat("applied a write of \"", command.key, "\" at ",
-                         PositionText(applied.position), ", although ", other,
-                         " had already applied it at ",
-                         PositionText(first->second.position)),
-            applied.position.index);
+  log_->AddAbout({command.key}, applied.node, "once",
+                 absl::StrCat("applied a write of \"", command.key, "\" at ",
+                              PositionText(applied.position), ", although ",
+                              other, " had already applied it at ",
+                              PositionText(first->second.position)),
+                 applied.position.index);
 }
 
 }  // namespace wringer::sim

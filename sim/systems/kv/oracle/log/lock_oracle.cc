@@ -61,12 +61,12 @@ void LockOracle::CheckWrite(const replica::EntryApplied& applied, Slice key) {
   log_->Checked(Rule::kLocks);
   for (const auto& [txn, keys] : locked_) {
     if (!absl::c_linear_search(keys, key)) continue;
-    log_->Add(applied.node, "locks",
-              absl::StrCat("accepted a write of \"", key, "\" at ",
-                           PositionText(applied.position),
-                           ", although transaction ", txn.value(),
-                           " has locked this key and is still undecided"),
-              applied.position.index);
+    log_->AddAbout({key, txn.value()}, applied.node, "locks",
+                   absl::StrCat("accepted a write of \"", key, "\" at ",
+                                PositionText(applied.position),
+                                ", although transaction ", txn.value(),
+                                " has locked this key and is still undecided"),
+                   applied.position.index);
   }
 }
 
