@@ -6,8 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "sim/triage/materialise.h"
 #include "sim/harness/system/runs_on_host.h"
+#include "sim/triage/materialise.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::sim {
 namespace {
@@ -34,27 +35,42 @@ std::vector<std::string> Checkpoints(const std::vector<DigestMark>& marks) {
 
 }  // namespace
 
-Scenario MakeCapsule(const Scenario& scenario, const RunResult& result,
-                     const CapsuleVerdict& verdict, const std::string& build) {
-  Scenario capsule = WithPlannedFaults(scenario, result.seed);
+Scenario MakeCapsule(const Scenario& scenario, std::uint64_t seed,
+                     const Signature& signature, CapsuleSpec about) {
+  Scenario capsule = WithPlannedFaults(scenario, seed);
   capsule.matrix.reset();
-  capsule.capsule = CapsuleSpec{
-      .format = 1,
-      .build = build,
-      .faults = capsule.faults.timeline.size(),
-      .operations = capsule.workload.script.size(),
-      .digest = Hex(result.digest),
-      .events = result.events,
-      .violation = verdict.violation,
-      .fingerprint = verdict.fingerprint,
-      .summary = verdict.summary,
-      .at = verdict.at,
-      .checkpoints = Checkpoints(result.digest_marks),
-  };
-  if (const RunsOnHost* host = HostSystemOf(scenario)) {
-    host->NoteHost(result, &capsule);
-  }
+  capsule.known.reset();
+  about.faults = capsule.faults.timeline.size();
+  about.operations = capsule.workload.script.size();
+  about.violation = signature.rule;
+  about.fingerprint = FingerprintOf(signature);
+  about.signature = signature;
+  capsule.capsule = std::move(about);
   return capsule;
+}
+
+Scenario MakeCapsule(const JudgedRun& run, CapsuleSpec about) {
+  const RunResult& result = run.result;
+  about.digest = Hex(result.digest);
+  about.events = result.events;
+  about.checkpoints = Checkpoints(result.digest_marks);
+  const Violation* const principal = run.verdict.principal();
+  about.at =
+      principal == nullptr ? 0 : std::max<Nanos>(0, principal->time.to_ns);
+  const Signature signature = about.signature.value_or(SignatureToSave(run));
+  Scenario capsule =
+      MakeCapsule(run.scenario, result.seed, signature, std::move(about));
+  if (const RunsOnHost* host = HostSystemOf(run.scenario))
+    host->NoteHost(result, &capsule);
+  return capsule;
+}
+
+Signature SignatureToSave(const JudgedRun& run) {
+  const std::optional<CapsuleSpec>& saved = run.scenario.capsule;
+  const Violation* const principal = run.verdict.principal();
+  const bool stays = saved && saved->signature && principal != nullptr &&
+                     Matches(*saved->signature, *principal);
+  return stays ? *saved->signature : *SignatureOf(run.verdict);
 }
 
 absl::Status CheckWhole(const Scenario& scenario) {

@@ -17,23 +17,25 @@
 #include "absl/status/statusor.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
+#include "sim/verdict/judged_run.h"
 #include "sim/world/core/divergence.h"
 
 namespace wringer::sim {
 
 inline constexpr std::size_t kMaxCheckpoints = 256;
 
-struct CapsuleVerdict {
-  std::string violation;
-  std::string fingerprint;
-  std::string summary;
-  Nanos at = 0;  // by the scenario's clock
-};
+// The signature under which a run is saved. A shrunk run may print other lines
+// first than its original, so the capsule's signature stays if it matches.
+// REQUIRES: the verdict has a signature.
+Signature SignatureToSave(const JudgedRun& run);
 
-// Returns the capsule of a run of `scenario`. Running the capsule gives the
-// same digest.
-Scenario MakeCapsule(const Scenario& scenario, const RunResult& result,
-                     const CapsuleVerdict& verdict, const std::string& build);
+// Returns the capsule of a run that has a signature. Running the capsule gives
+// the same digest. `about` has the build, the summary and the origin; the other
+// fields are filled in.
+Scenario MakeCapsule(const JudgedRun& run, CapsuleSpec about);
+// The same for a run that has killed its worker. It has no digest.
+Scenario MakeCapsule(const Scenario& scenario, std::uint64_t seed,
+                     const Signature& signature, CapsuleSpec about);
 
 // Returns kDataLoss if the capsule has more or fewer faults or operations than
 // the original run.

@@ -7,8 +7,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "sim/scenario/file/scenario_file.h"
 #include "sim/triage/materialise.h"
-#include "sim/triage/shrink/ddmin.h"
+#include "sim/triage/shrink/needed_faults.h"
 #include "sim/triage/shrink/settings_list.h"
 #include "sim/verdict/judge.h"
 #include "sim/verdict/safety_rules.h"
@@ -25,160 +26,59 @@ Scenario AsVariant(Scenario scenario) {
   return scenario;
 }
 
-class FaultSearch {
- public:
-  FaultSearch(const JudgedRun& run, Experiments* experiments)
-      : ledger_(run.result.ledger),
-        whole_(AsVariant(WithActualFaults(run.scenario, run.result))),
-        experiments_(experiments) {
-    for (const LedgerEntry& entry : ledger_.entries()) {
-      if (entry.fired && entry.fault.kind != FaultKind::kHeal) {
-        suspects_.push_back(&entry);
-      }
+// Runs the variant with this one needed crash a little earlier and later.
+Timing ShiftCrash(const Scenario& needed, const LedgerEntry& crash,
+                  Prober* prober) {
+  if (InfoOf(crash.fault.kind).causes < NodeState::kCrashed)
+    return Timing::kNotTested;
+  for (const Nanos shift : {-kCrashShift, kCrashShift}) {
+    Scenario variant = needed;
+    for (FaultSpec& fault : variant.faults.timeline) {
+      if (fault.id != crash.fault.id) continue;
+      fault.trigger = FaultTrigger();
+      fault.trigger.at = std::max<Nanos>(0, crash.fired_at + shift);
     }
-    absl::c_stable_sort(suspects_, [](const auto* a, const auto* b) {
-      return a->fired_at < b->fired_at;
-    });
+    const std::optional<Trial> trial = prober->Look(variant);
+    if (trial && trial->passes) return Timing::kMatters;
+    if (!trial || !trial->shows) return Timing::kNotTested;
   }
+  return Timing::kDoesNotMatter;
+}
 
-  void Search(const Incident& incident, Causes* causes) {
-    const Nanos seen_at = incident.at;
-    causes->faults_fired = suspects_.size();
-    // Most faults that came later or had no effect can go in one step.
-    Faults likely = suspects_;
-    std::erase_if(likely, [seen_at](const LedgerEntry* entry) {
-      return entry->fired_at > seen_at ||
-             entry->verdict() != FaultVerdict::kEffective;
-    });
-    if (likely != suspects_ && Shows(likely).value_or(false)) {
-      suspects_ = likely;
-    }
-    TryLatestFaults(incident);
-    const Faults needed =
-        Pick(MinimalSubset(suspects_.size(), [this](const auto& proposals) {
-          return FirstShowing(proposals);
-        }));
-    for (const LedgerEntry* entry : needed) {
-      Faults others = needed;
-      std::erase(others, entry);
-      const bool proven = harmless_.contains(IdsOf(others));
-      causes->faults.push_back({entry->fault.id, proven});
-      causes->budget_ended |= !proven;
-    }
-    if (!TraitsOf(whole_).transparent && !causes->budget_ended) {
-      causes->timing = ShiftLastCrash(needed);
-    }
+void MarkNeededFaults(const JudgedRun& run, TrialRunner* reruns,
+                      Causes* causes) {
+  const Scenario whole = AsVariant(WithActualFaults(run.scenario, run.result));
+  const Trial trial = TrialOf(run, reruns->target());
+  const auto shows = [least = LeastOutage(run)](const Trial& one) {
+    return one.shows && one.price.outage >= least;
+  };
+  const std::set<std::string> needed =
+      NeededFaults(whole, trial, reruns, shows);
+  std::vector<const LedgerEntry*> entries;
+  for (const LedgerEntry& entry : run.result.ledger.entries()) {
+    if (!entry.fired || entry.fault.kind == FaultKind::kHeal) continue;
+    ++causes->faults_fired;
+    if (needed.contains(entry.fault.id)) entries.push_back(&entry);
   }
-
- private:
-  using Faults = std::vector<const LedgerEntry*>;
-
-  // A long run has dozens of faults, which would use up the budget of delta
-  // debugging. Mostly the last few before the harm are enough. If the crash
-  // that lost a write is known, it is preferred to others that lose one too.
-  void TryLatestFaults(const Incident& incident) {
-    const std::optional<LostValue>& lost = incident.lost_value;
-    const Nanos struck_at = lost ? lost->at : incident.at;
-    const auto end = absl::c_find_if(suspects_, [=](const LedgerEntry* entry) {
-      return entry->fired_at > struck_at;
-    });
-    for (const std::ptrdiff_t count : {1, 3}) {
-      if (end - suspects_.begin() < count ||
-          (!lost && std::ssize(suspects_) < 3 * count + 3))
-        return;
-      if (Faults latest(end - count, end); Shows(latest).value_or(false)) {
-        suspects_ = std::move(latest);
-        return;
-      }
-    }
+  absl::c_stable_sort(entries, [](const auto* a, const auto* b) {
+    return a->fired_at < b->fired_at;
+  });
+  for (const LedgerEntry* entry : entries) {
+    std::set<std::string> others = needed;
+    others.erase(entry->fault.id);
+    const Trial* const without =
+        reruns->Find(WithOnlyFaults(whole, trial, others));
+    // A scenario that is invalid without the fault proves nothing.
+    causes->faults.push_back({entry->fault.id, without != nullptr &&
+                                                   without->events > 0 &&
+                                                   !shows(*without)});
   }
-
-  Faults Pick(const Subset& subset) const {
-    Faults faults;
-    for (const std::size_t i : subset) faults.push_back(suspects_[i]);
-    return faults;
+  causes->budget_ended = reruns->stopped();
+  if (!TraitsOf(whole).transparent && !entries.empty()) {
+    causes->timing = ShiftCrash(WithOnlyFaults(whole, trial, needed),
+                                *entries.back(), reruns);
   }
-
-  std::optional<std::size_t> FirstShowing(const std::vector<Subset>& subsets) {
-    for (std::size_t i = 0; i < subsets.size(); ++i) {
-      const std::optional<bool> shows = Shows(Pick(subsets[i]));
-      if (!shows) break;
-      if (*shows) return i;
-    }
-    return std::nullopt;
-  }
-
-  std::optional<bool> Shows(const Faults& faults) {
-    const auto trial =
-        experiments_->Try(WithOnly(faults), {}, /*seeks_faults=*/true);
-    if (trial && !trial->shows) harmless_.insert(IdsOf(faults));
-    return trial ? std::optional(trial->shows) : std::nullopt;
-  }
-
-  // If the shifted run passes, it is also the best run to compare logs with,
-  // because its nodes restart too.
-  Timing ShiftLastCrash(const Faults& needed) {
-    if (needed.empty() ||
-        InfoOf(needed.back()->fault.kind).causes < NodeState::kCrashed) {
-      return Timing::kNotTested;
-    }
-    const LedgerEntry& crash = *needed.back();
-    for (const Nanos shift : {-kCrashShift, kCrashShift}) {
-      Scenario variant = WithOnly(needed);
-      for (FaultSpec& fault : variant.faults.timeline) {
-        if (fault.id != crash.fault.id) continue;
-        fault.trigger = FaultTrigger();
-        fault.trigger.at = std::max<Nanos>(0, crash.fired_at + shift);
-      }
-      const std::optional<Trial> trial = experiments_->Try(variant);
-      if (trial && trial->passes) return Timing::kMatters;
-      if (!trial || !trial->shows) return Timing::kNotTested;
-    }
-    return Timing::kDoesNotMatter;
-  }
-
-  static std::set<std::string> IdsOf(const Faults& faults) {
-    std::set<std::string> ids;
-    for (const LedgerEntry* entry : faults) ids.insert(entry->fault.id);
-    return ids;
-  }
-
-  // Also keeps the heal faults that end one of `faults`, because without them
-  // a fault would last longer.
-  Scenario WithOnly(const Faults& faults) const {
-    const std::set<std::string> kept = IdsOf(faults);
-    const auto is_gone = [&](const std::string& id) {
-      return !kept.contains(id);
-    };
-    Scenario variant = whole_;
-    variant.faults.timeline.clear();
-    for (FaultSpec fault : whole_.faults.timeline) {
-      const LedgerEntry& entry = *ledger_.Find(fault.id);
-      if (fault.kind == FaultKind::kHeal) {
-        const bool ends_all = fault.faults.empty();
-        std::erase_if(fault.faults, is_gone);
-        if (ends_all ? kept.empty() : fault.faults.empty()) continue;
-        if (!entry.fired) continue;
-      } else if (is_gone(fault.id)) {
-        continue;
-      }
-      // A fault that only triggered another one is no cause.
-      if (WaitsForFault(fault.trigger) && is_gone(fault.trigger.fault)) {
-        fault.trigger = FaultTrigger();
-        fault.trigger.at = entry.fired_at;
-      }
-      variant.faults.timeline.push_back(std::move(fault));
-    }
-    return variant;
-  }
-
-  const Ledger& ledger_;
-  const Scenario whole_;
-  Experiments* const experiments_;
-  Faults suspects_;  // by time
-  // The sets of faults with which the run did not show the incident.
-  std::set<std::set<std::string>> harmless_;
-};
+}
 
 // The value of a setting as --set takes it: a string needs no quotes.
 std::string Unquoted(const std::string& value) {
@@ -188,11 +88,11 @@ std::string Unquoted(const std::string& value) {
 
 class SettingSearch {
  public:
-  SettingSearch(const JudgedRun& run, Experiments* experiments, Causes* causes)
+  SettingSearch(const JudgedRun& run, Prober* prober, Causes* causes)
       : whole_(AsVariant(WithPlannedFaults(run.scenario, run.result.seed))),
         writes_(WriteCostOf(run.result).writes),
         operations_(run.result.metrics.operations.ok),
-        experiments_(experiments),
+        prober_(prober),
         causes_(causes) {}
 
   void Search(std::uint64_t other_seeds) {
@@ -236,7 +136,13 @@ class SettingSearch {
   }
 
   Trial Try(const Scenario& variant, const std::vector<std::string>& settings) {
-    const std::optional<Trial> trial = experiments_->Try(variant, settings);
+    const ParseResult changed = ParseScenario(
+        DumpScenario(variant), "experiment", {.settings = settings});
+    if (!changed.ok() ||
+        (!settings.empty() &&
+         DumpScenario(*changed.scenario) == DumpScenario(variant)))
+      return {};
+    const std::optional<Trial> trial = prober_->Look(*changed.scenario);
     causes_->budget_ended |= !trial;
     return trial.value_or(Trial());
   }
@@ -248,7 +154,7 @@ class SettingSearch {
                     operations_ / std::max<std::uint64_t>(1, trial.operations));
   }
 
-  // Returns the price of the change, if it prevents the incident with all seeds
+  // Returns the price of the change, if it prevents the failure with all seeds
   // and with comparable work.
   std::optional<Prevention> Prevents(std::vector<std::string> settings,
                                      bool all_checks) {
@@ -276,7 +182,7 @@ class SettingSearch {
     return prevention;
   }
 
-  // Group testing: if the incident stays although a whole group of settings is
+  // Group testing: if the failure stays although a whole group of settings is
   // reset, none of them is needed. Otherwise each half is tested.
   void Reset(std::span<const ChangedSetting> group) {
     if (group.empty() || causes_->budget_ended ||
@@ -325,7 +231,7 @@ class SettingSearch {
   const std::uint64_t writes_;  // of the original run
   const std::uint64_t operations_;
   std::uint64_t other_seeds_ = 0;
-  Experiments* const experiments_;
+  Prober* const prober_;
   Causes* const causes_;
 };
 
@@ -349,18 +255,40 @@ const CausingFault* Causes::Find(Slice id) const {
   return nullptr;
 }
 
-Causes FindCauses(const JudgedRun& run, const Incident& incident,
-                  const ExperimentOptions& options) {
+Nanos LeastOutage(const JudgedRun& run) {
+  constexpr Nanos kLongOutage = kSecond;
+  const Violation& violation = *run.verdict.principal();
+  if (violation.time.length() == 0 || violation.rule == Rule::kExpectLag)
+    return 0;
+  const Nanos outage = WriteCostOf(run.result).outage;
+  return outage >= kLongOutage ? outage / 2 : 0;
+}
+
+Causes FindCauses(const JudgedRun& run, SettingTrials settings,
+                  TrialRunner* reruns) {
+  constexpr std::uint64_t kOtherSeeds = 2;
+  const std::uint64_t runs_before = reruns->runs();
   Causes causes;
-  Experiments experiments(run, incident, options);
-  FaultSearch(run, &experiments).Search(incident, &causes);
+  MarkNeededFaults(run, reruns, &causes);
   causes.bug = IsBug(run);
   if (!causes.budget_ended) {
-    SettingSearch(run, &experiments, &causes).Search(options.other_seeds);
+    SettingSearch(run, reruns, &causes)
+        .Search(settings == SettingTrials::kAll ? kOtherSeeds : 0);
   }
-  causes.runs = experiments.runs();
-  causes.passing_log = experiments.PassingLog();
+  causes.runs = reruns->runs() - runs_before;
   return causes;
+}
+
+Causes FindCauses(const JudgedRun& run, SettingTrials settings,
+                  RerunOptions options) {
+  // The experiments are few, so more than this would only serve long timelines.
+  constexpr std::uint64_t kMaxRuns = 30;
+  if (!HasTargetFailure(run.verdict)) return {};
+  RerunBudget budget = BudgetOf(run.scenario, options);
+  budget.max_runs = std::min(budget.max_runs, kMaxRuns);
+  TrialRunner reruns(run.scenario, TargetFailureOf(run), std::move(options));
+  reruns.SetBudget(budget);
+  return FindCauses(run, settings, &reruns);
 }
 
 }  // namespace wringer::sim

@@ -1,13 +1,13 @@
-// Finds the causes of an incident by experiment, for any system under test.
+// Finds the causes of a failure by experiment, for any system under test.
 // Runs are deterministic, so this repeats the run with fewer faults and with
 // other settings, and guesses nothing.
 //
 // The needed faults are a 1-minimal set (sim/triage/shrink/ddmin.h): the run
-// shows the incident with only these, and not if any one of them is missing.
+// shows the failure with only these, and not if any one of them is missing.
 // Another set may be enough, too.
 //
 // Any change of a setting changes the timing of a run, and may hide a failure
-// by chance. So a setting counts only if the incident appears with several
+// by chance. So a setting counts only if the failure appears with several
 // seeds, and the change prevents it with each of them. A change that only
 // slows the clients down hides it too. So the changed run must complete at
 // least half as much work, with more clients if necessary.
@@ -20,8 +20,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/explain/experiments.h"
 #include "sim/harness/system/system.h"
+#include "sim/triage/trial_runner.h"
 
 namespace wringer::sim {
 
@@ -31,7 +31,7 @@ struct CausingFault {
   bool proven = false;
 };
 
-// A change with which the run does not show the incident.
+// A change with which the run does not show the failure.
 struct Prevention {
   Alternative change;
   // If the change resets one setting to its default: `wal.sync = "none"`.
@@ -53,12 +53,10 @@ struct Causes {
   bool bug = false;
   bool needs_planted_bug = false;  // the run passes without `mutants`
   std::vector<Prevention> preventions;
-  // The seeds with which the scenario showed the incident, the original one
+  // The seeds with which the scenario showed the failure, the original one
   // included. Each prevention passed with all of them.
   std::uint64_t seeds = 1;
   Timing timing = Timing::kNotTested;
-  // The log templates of the experiments that passed; unset if none did.
-  std::optional<std::set<std::string>> passing_log;
   bool depends_on_seed = false;  // another seed did not show it
   bool budget_ended = false;     // before all experiments were made
 
@@ -66,9 +64,26 @@ struct Causes {
   const CausingFault* Find(Slice id) const;
 };
 
-// Makes at most options.runs runs. The result depends only on the arguments.
-Causes FindCauses(const JudgedRun& run, const Incident& incident,
-                  const ExperimentOptions& options);
+// If the principal violation is a long outage, a variant shows it only if its
+// own outage is at least this long: half as long. Otherwise 0. A limit that is
+// just missed has other causes than a cluster that is dead.
+Nanos LeastOutage(const JudgedRun& run);
+
+// Which changes of the settings are tried.
+enum class SettingTrials : std::uint8_t {
+  kRemedies,  // System::Remedies, with the run's own seed
+  kAll,       // also options and each changed setting, with two more seeds
+};
+
+// The causes of the run's principal violation, as far as the budget of `reruns`
+// lasts. The result depends only on the arguments. REQUIRES: `reruns` looks for
+// TargetFailureOf(run).
+Causes FindCauses(const JudgedRun& run, SettingTrials settings,
+                  TrialRunner* reruns);
+// The same with reruns of its own. No causes
+// unless HasTargetFailure.
+Causes FindCauses(const JudgedRun& run, SettingTrials settings,
+                  RerunOptions options = {});
 
 }  // namespace wringer::sim
 

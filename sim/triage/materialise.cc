@@ -79,6 +79,15 @@ Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed) {
   listed.seed = seed;
   listed.faults.timeline = PlanFaults(scenario, seed);
   listed.faults.random.reset();
+  // A step that repeats need happen only once. For a command, `optional` would
+  // also turn the retries off, and so change the run.
+  for (FaultSpec& fault : listed.faults.timeline) {
+    const auto is_it = [&](const FaultSpec& step) {
+      return step.id == fault.id;
+    };
+    fault.optional |= !IsCommand(fault.kind) &&
+                      absl::c_none_of(scenario.faults.timeline, is_it);
+  }
   return listed;
 }
 

@@ -1,48 +1,57 @@
-// Tests whether a scenario still shows the failure that is being shrunk. The
-// shrinker proposes scenarios; the prober runs and judges them.
+// Runs the variants of a failing scenario that the shrinker and the experiments
+// propose. TrialRunner (trial_runner.h) is the implementation; tests have their
+// own.
 #ifndef WR_SIM_TRIAGE_PROBER_H_
 #define WR_SIM_TRIAGE_PROBER_H_
 
 #include <cstdint>
+#include <functional>
 #include <optional>
-#include <string>
 #include <vector>
 
-#include "engine/base/types.h"
 #include "sim/scenario/scenario.h"
+#include "sim/triage/trial.h"
 
 namespace wringer::sim {
 
-// The result of one run of a proposal. Times are measured from the start of
-// the scenario's clock.
-struct ProbeResult {
-  // The run failed with the wanted violation and fingerprint.
-  bool same = false;
-  // When the failure became visible; -1: at the end, or unknown.
-  Nanos seen_at = -1;
-  // Ids of the operations that prove the failure.
-  std::vector<std::uint64_t> story;
-  // The key of these operations, if they have one in common.
-  std::uint64_t story_key = ~std::uint64_t{0};
-};
-
 class Prober {
  public:
+  using Accept = std::function<bool(const Trial&)>;
+
   virtual ~Prober() = default;
 
-  // Runs one scenario. Returns nullopt if the search should stop.
-  virtual std::optional<ProbeResult> Look(const Scenario& scenario) = 0;
-  // Returns the index of the first proposal that shows the failure, or nullopt
-  // if none does or the search should stop. The proposals may be run in any
-  // order.
-  virtual std::optional<std::size_t> FirstFailing(
-      const std::vector<Scenario>& proposals) = 0;
-  // Whether each proposal shows the failure. After a stop, proposals that were
-  // not tried count as not failing.
-  virtual std::vector<bool> Failing(const std::vector<Scenario>& proposals) = 0;
-  // True if the time budget is spent or the user stopped the search.
+  // The trials of the first proposals, in their order. The list ends with the
+  // first one that `accept` accepts, or where the search was stopped. An
+  // invalid scenario shows nothing.
+  virtual std::vector<Trial> Try(const std::vector<Scenario>& proposals,
+                                 const Accept& accept) = 0;
+  // True if the budget is spent, or the user has stopped the search.
   virtual bool stopped() const = 0;
   virtual std::uint64_t runs() const = 0;
+
+  // Nullopt if the search was stopped.
+  std::optional<Trial> Look(const Scenario& scenario) {
+    std::vector<Trial> trials =
+        Try({scenario}, [](const Trial&) { return true; });
+    return trials.empty() ? std::nullopt : std::optional(std::move(trials[0]));
+  }
+  // The index of the first accepted proposal; nullopt if there is none, or if
+  // the search was stopped.
+  std::optional<std::size_t> FirstAccepted(
+      const std::vector<Scenario>& proposals, const Accept& accept) {
+    const std::vector<Trial> trials = Try(proposals, accept);
+    if (trials.empty() || !accept(trials.back())) return std::nullopt;
+    return trials.size() - 1;
+  }
+  // Trial::same of each proposal; false for those that were not tried.
+  std::vector<bool> Failing(const std::vector<Scenario>& proposals) {
+    std::vector<bool> failing;
+    for (const Trial& trial :
+         Try(proposals, [](const Trial&) { return false; }))
+      failing.push_back(trial.same);
+    failing.resize(proposals.size());
+    return failing;
+  }
 };
 
 }  // namespace wringer::sim

@@ -1,53 +1,74 @@
-// The inputs of a verdict's fingerprint, which decide its failure bucket. They
-// depend on this run only, so a bucket has the same name in every sweep.
+// The one definition of "the same failure". Buckets, shrinking, experiments and
+// known failures all use SignatureOf and Matches.
+//
+// A signature is a symptom, and is computed from one run. Two bugs can share a
+// symptom, and one bug can have several.
+//
+//   violation             fields besides the rule
+//   exit                  the code; the panic message, or else the last line
+//   crash                 the signal, the top three frames; the panic message
+//   lost write            its fate (sim/verdict/lost_values.h)
+//   outage                the first line that a node printed since its last
+//                         start, and that none printed before the first fault
+//   assertion, workload   its name
 #ifndef WR_SIM_TRIAGE_SIGNATURE_H_
 #define WR_SIM_TRIAGE_SIGNATURE_H_
 
-#include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
-#include "sim/harness/run.h"
+#include "reports/history/json_reader.h"
+#include "reports/history/json_writer.h"
+#include "sim/scenario/signature.h"
+#include "sim/triage/worker_pool.h"
 #include "sim/verdict/verdict.h"
 
 namespace wringer::sim {
 
-// Sets the rule of the first violation of the verdict. If that violation is the
-// first finding of the oracles, also sets the role and the phase ("recovering"
-// or "serving") of its node. Checkers see only the answers that clients got,
-// so they blame no node.
-//
-// Also sets `message` to MessageOf the violation. If that is not specific,
-// `circumstance` is the first of these that exists:
-//   - for a log, queue, set, counter or lock: which of these it is;
-//   - for a lost write of a black box: what became of its value
-//     (lost_values.h), or else the worst kind of fault;
-//   - for an outage: a new error in the log of a node, or else the design, the
-//     operations that failed, their error, and whether a node led;
-//   - that the first start failed;
-//   - where a program with one thread is blocked;
-//   - the file at which a fault struck.
-void Sign(const Scenario& scenario, const RunResult& result, Verdict* verdict);
+// The rules of failures that are no Violation: the expected violation did not
+// appear, or the run crashed its worker, hung, or used too much memory.
+inline constexpr Slice kNotSeen = "expectation/not-seen";
+inline constexpr Slice kEngineCrash = "engine/crash";
+inline constexpr Slice kEngineHang = "engine/hang";
+inline constexpr Slice kEngineMemory = "engine/memory";
 
-// The template (see LogTemplate) of what the system itself said about a
-// violated rule: a panic message or the top stack frames, the error behind the
-// finding of an oracle, or the name of an assertion. May be empty.
-std::string MessageOf(const RunResult& result, const RuleResult& violated);
-// For a phantom read of a black box, where its value came from; otherwise
-// empty.
-std::string MessageOf(const Scenario& scenario, const RunResult& result,
-                      const reports::Finding& finding);
+Signature SignatureOf(const Violation& violation);
+// That of Verdict::principal, or kNotSeen. Nullopt if the run has neither.
+std::optional<Signature> SignatureOf(const Verdict& verdict);
+// REQUIRES: the job was not answered.
+Signature SignatureOf(const JobResult& death);
+// The distinct signatures of all that fails the run, the principal one first.
+std::vector<Signature> FailingSignatures(const Verdict& verdict);
 
-// LostValue::Cause, and whether a disk fault may explain it.
-std::string CauseOf(const RunResult& result, const LostValue& value);
+// A pattern for this symptom only: it also says which fields are absent. So a
+// lost write without a fate does not stand for all lost writes.
+Signature ExactPattern(Signature signature);
 
-// Ranks the failures of one bucket; the highest is the best example. Wrong or
-// lost data outranks a permanent outage, which outranks everything else. Among
-// these, the order of magnitude of the damage decides.
-std::uint64_t SeverityOf(const RunResult& result, const Verdict& verdict);
+// True if each field that `pattern` sets is equal; "" stands for an absent one.
+// `stack` and `log` need only be contained, and `log` may be in any line since
+// the node's last start.
+bool Matches(const Signature& pattern, const Violation& violation);
+// The same for a failure that is no Violation.
+bool Matches(const Signature& pattern, const Signature& signature);
+// The first violation that matches, even a permitted one; null if none does.
+const Violation* FindMatch(const Signature& pattern, const Verdict& verdict);
+// If a violation that fails the run matches, makes it the principal one.
+void PutFirst(const Signature& pattern, Verdict* verdict);
 
-// The invariant of the first violation; null if that is of another kind.
-const Invariant* BrokenInvariant(const RunResult& result,
-                                 const Verdict& verdict);
+// Six hex digits.
+std::string FingerprintOf(const Signature& signature);
+// For users and for files: "lost-ack-7f3a9c".
+std::string FailureName(const Signature& signature);
+// The fields that are set, as keys and TOML values: {"exit", "1"}.
+std::vector<std::pair<Slice, std::string>> FieldsOf(const Signature& signature);
+// As a row of `known.match`: { rule = "liveness/halt", exit = 1 }.
+std::string SignatureText(const Signature& signature);
+void WriteSignature(const Signature& signature, reports::JsonWriter* json);
+Signature ReadSignature(const reports::Json& object);
+
+// One line about a job that was not answered.
+std::string DeathText(const JobResult& death);
 
 }  // namespace wringer::sim
 

@@ -8,16 +8,13 @@
 #include <optional>
 #include <vector>
 
-#include "sim/triage/shrink/ddmin.h"
 #include "sim/scenario/scenario.h"
+#include "sim/triage/shrink/ddmin.h"
 
 namespace wringer::sim {
 
 // ---- faults ----
 
-// Keeps only the faults in `kept`, and removes references to the other faults
-// from heal faults. If a heal fault has no reference left, it ends all faults.
-Scenario WithFaults(const Scenario& scenario, const Subset& kept);
 // Weaker or simpler forms of one fault, the greatest simplification first.
 std::vector<Scenario> WeakerFaults(const Scenario& scenario, std::size_t fault);
 // One scenario for each pair of faults that have the same kind, a fixed time

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "engine/base/check.h"
-#include "sim/triage/shrink/edits.h"
 #include "sim/harness/system/system.h"
+#include "sim/triage/shrink/edits.h"
 
 namespace wringer::sim {
 namespace {
@@ -143,21 +143,6 @@ bool Mergeable(const FaultSpec& a, const FaultSpec& b) {
 
 }  // namespace
 
-Scenario WithFaults(const Scenario& scenario, const Subset& kept) {
-  Scenario next = scenario;
-  next.faults.timeline.clear();
-  std::set<std::string> ids;
-  for (const std::size_t i : kept) {
-    next.faults.timeline.push_back(scenario.faults.timeline[i]);
-    ids.insert(scenario.faults.timeline[i].id);
-  }
-  for (FaultSpec& fault : next.faults.timeline) {
-    std::erase_if(fault.faults,
-                  [&](const std::string& id) { return ids.count(id) == 0; });
-  }
-  return next;
-}
-
 std::vector<Scenario> WeakerFaults(const Scenario& scenario,
                                    std::size_t fault) {
   std::vector<Scenario> proposals;
@@ -235,11 +220,21 @@ std::optional<Scenario> WithoutNode(const Scenario& scenario, NodeId node) {
     }
   }
   if (!SystemOf(next).RemoveNode(node, &next)) return std::nullopt;
-  Subset kept;
-  for (std::size_t i = 0; i < next.faults.timeline.size(); ++i) {
-    if (TakeFrom(&next.faults.timeline[i], node)) kept.push_back(i);
+  std::set<std::string> gone;
+  std::vector<FaultSpec> kept;
+  for (FaultSpec& fault : next.faults.timeline) {
+    if (TakeFrom(&fault, node)) {
+      kept.push_back(fault);
+    } else {
+      gone.insert(fault.id);
+    }
   }
-  return WithFaults(next, kept);
+  for (FaultSpec& fault : kept) {
+    std::erase_if(fault.faults,
+                  [&](const std::string& id) { return gone.contains(id); });
+  }
+  next.faults.timeline = std::move(kept);
+  return next;
 }
 
 }  // namespace wringer::sim

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/triage/prober.h"
 #include "sim/scenario/scenario.h"
+#include "sim/triage/prober.h"
 
 namespace wringer::sim {
 

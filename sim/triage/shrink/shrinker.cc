@@ -8,9 +8,11 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "reports/history/describe.h"
-#include "sim/triage/shrink/edits.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
+#include "sim/triage/materialise.h"
+#include "sim/triage/shrink/edits.h"
+#include "sim/triage/shrink/needed_faults.h"
 
 namespace wringer::sim {
 namespace {
@@ -47,6 +49,28 @@ ShrinkSize SizeOf(const Scenario& scenario) {
           .settings = ChangedSettings(scenario).size()};
 }
 
+std::optional<std::size_t> Shrinker::FirstSmaller(
+    const std::vector<Scenario>& proposals) {
+  return prober_->FirstAccepted(proposals, [this](const Trial& trial) {
+    return trial.same && trial.events <= max_events_;
+  });
+}
+
+// A run without faults serves more calls, so this pass has no limit on events.
+void Shrinker::ShrinkFaults() {
+  const std::optional<Trial> trial = prober_->Look(best_);
+  if (!trial) return;
+  const std::set<std::string> needed = NeededFaults(
+      best_, *trial, prober_, [](const Trial& one) { return one.same; });
+  const auto is_gone = [&](const FaultSpec& fault) {
+    return fault.kind != FaultKind::kHeal && !needed.contains(fault.id);
+  };
+  if (absl::c_any_of(best_.faults.timeline, is_gone))
+    best_ = WithOnlyFaults(best_, *trial, needed);
+  if (const auto now = prober_->Look(best_))
+    max_events_ = std::max(max_events_, now->events);
+}
+
 bool Shrinker::Take(std::vector<Scenario> proposals) {
   // Drop proposals that change nothing, such as edits of a parameter that this
   // kind of fault does not have.
@@ -55,7 +79,7 @@ bool Shrinker::Take(std::vector<Scenario> proposals) {
     return DumpScenario(proposal) == present;
   });
   if (proposals.empty() || prober_->stopped()) return false;
-  const auto hit = prober_->FirstFailing(proposals);
+  const auto hit = FirstSmaller(proposals);
   if (!hit) return false;
   best_ = proposals[*hit];
   return true;
@@ -94,7 +118,7 @@ void Shrinker::MinimiseBy(std::size_t size, const Edit& edit) {
           places.push_back(i);
         }
         if (proposals.empty() || prober_->stopped()) return std::nullopt;
-        const auto hit = prober_->FirstFailing(proposals);
+        const auto hit = FirstSmaller(proposals);
         if (!hit) return std::nullopt;
         best_ = proposals[*hit];
         return places[*hit];
@@ -156,8 +180,9 @@ void Shrinker::ShrinkDrawnClients() {
     for (const std::uint32_t fewer :
          {1u, clients / 4, clients / 2, clients - 1}) {
       if (fewer == 0 || fewer == clients) continue;
-      proposals.push_back(best_);
-      proposals.back().workload.clients = fewer;
+      WorkloadSpec& workload = proposals.emplace_back(best_).workload;
+      workload.clients = fewer;
+      if (workload.pinned_clients >= fewer) workload.pinned_clients = fewer - 1;
     }
     return proposals;
   });
@@ -247,7 +272,22 @@ void Shrinker::ShrinkSettings() {
   });
 }
 
+// Tries each fault without the step that heals it.
+void Shrinker::DropHeals() {
+  TakeWhile([this] {
+    std::vector<Scenario> proposals;
+    for (std::size_t i = 0; i < best_.faults.timeline.size(); ++i) {
+      if (best_.faults.timeline[i].kind != FaultKind::kHeal) continue;
+      std::vector<FaultSpec>& steps =
+          proposals.emplace_back(best_).faults.timeline;
+      steps.erase(steps.begin() + std::ptrdiff_t(i));
+    }
+    return proposals;
+  });
+}
+
 void Shrinker::WeakenFaults() {
+  DropHeals();
   const std::vector<FaultSpec> apart = best_.faults.timeline;
   TakeWhile([this] { return MergedFaults(best_); });
   const auto gone = Missing(apart, best_.faults.timeline, &FaultSpec::id);
@@ -369,8 +409,8 @@ void Shrinker::Round() {
     return reports::DurationText(s.run.length);
   };
   Pass("faults", faults, [this] {
+    ShrinkFaults();
     if (best_.mutants.size() > 1) Minimise(best_.mutants.size(), WithMutants);
-    Minimise(best_.faults.timeline.size(), WithFaults);
   });
   if (options_.faults_only) {
     return Pass("faults", faults, [this] { WeakenFaults(); });
@@ -403,9 +443,10 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
               .scenario.value_or(scenario);
   result.scenario = best_;
   result.before = SizeOf(scenario);
-  const auto first = prober_->Look(scenario);
+  const auto first = prober_->Look(best_);
   if (!first || !first->same) return result;
   result.reproduced = true;
+  max_events_ = 2 * first->events;
   Take({WithoutUnusedOptions(best_)});
   const std::vector<ChangedSetting> settings = ChangedSettings(best_);
   for (int round = 0; round < kMaxRounds && !prober_->stopped(); ++round) {
@@ -438,6 +479,28 @@ ShrinkResult Shrinker::RunFirst(const std::vector<Scenario>& scenarios) {
     if (result.reproduced || prober_->stopped()) break;
   }
   return result;
+}
+
+std::vector<Scenario> StartsOf(const Scenario& scenario,
+                               const RunResult& result,
+                               const TargetFailure& target) {
+  Scenario plain = scenario;
+  plain.capsule.reset();
+  plain.host.reset();
+  if (target.missed_limit()) return {WithPlannedFaults(plain, result.seed)};
+  ExpectSpec& expect = plain.expect;
+  expect.availability = {};
+  expect.write_outage.reset();
+  expect.read_outage.reset();
+  expect.latency = {};
+  expect.throughput = {};
+  expect.lag = {};
+  expect.marks.clear();
+  return {Materialise(plain, result), WithPlannedFaults(plain, result.seed)};
+}
+
+ShrinkOptions ShrinkOptionsFor(const TargetFailure& target) {
+  return {.liveness = target.liveness(), .faults_only = target.missed_limit()};
 }
 
 }  // namespace wringer::sim

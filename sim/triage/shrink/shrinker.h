@@ -8,8 +8,8 @@
 // is: faults, operations and their clients, run length, nodes, settings (reset
 // to defaults), and details (kinds, values, times, seed). A round runs all
 // passes. Rounds repeat until one changes nothing, at most kMaxRounds times.
-// Every step must keep the violation and the fingerprint, so the search cannot
-// switch to another bug.
+// Every step must keep the signature. That is a symptom, so the search may
+// still reach another bug that has the same one.
 //
 // If the scenario lists no operations (workload.script), they are drawn at
 // random and cannot be removed one by one. The shrinker then tries fewer
@@ -28,10 +28,11 @@
 #include <string>
 #include <vector>
 
-#include "sim/triage/shrink/ddmin.h"
-#include "sim/triage/prober.h"
-#include "sim/triage/shrink/settings_list.h"
 #include "sim/scenario/scenario.h"
+#include "sim/triage/prober.h"
+#include "sim/triage/shrink/ddmin.h"
+#include "sim/triage/shrink/settings_list.h"
+#include "sim/triage/trial_runner.h"
 
 namespace wringer::sim {
 
@@ -62,6 +63,8 @@ struct ShrinkSize {
   std::uint32_t nodes = 0;
   Nanos length = 0;
   std::size_t settings = 0;
+
+  bool operator==(const ShrinkSize&) const = default;
 };
 ShrinkSize SizeOf(const Scenario& scenario);
 
@@ -70,7 +73,7 @@ struct ShrinkResult {
   bool reproduced = false;
   // RunFirst: index of the scenario that was shrunk.
   std::size_t start = 0;
-  bool complete = false;  // false: the time or the rounds ran out
+  bool complete = false;  // false: the budget or the rounds ran out
   Scenario scenario;
   ShrinkSize before;
   ShrinkSize after;
@@ -80,6 +83,16 @@ struct ShrinkResult {
   std::vector<ChangedSetting> settings_dropped;
   std::vector<std::string> mutants_dropped;
 };
+
+ShrinkOptions ShrinkOptionsFor(const TargetFailure& target);
+
+// The arguments for RunFirst: a scenario that lists all operations and faults
+// of the run, and one that lists only the faults. Limits and marks are left
+// out, because they are meant for the original load, unless a limit is the
+// failure.
+std::vector<Scenario> StartsOf(const Scenario& scenario,
+                               const RunResult& result,
+                               const TargetFailure& target);
 
 class Shrinker {
  public:
@@ -96,6 +109,11 @@ class Shrinker {
 
  private:
   void Round();
+  // The first proposal that still fails, and has not multiplied the events.
+  std::optional<std::size_t> FirstSmaller(
+      const std::vector<Scenario>& proposals);
+  void ShrinkFaults();
+  void DropHeals();
   // Continues with the first proposal that still fails. True if there was one.
   bool Take(std::vector<Scenario> proposals);
   // Repeats Take as long as `propose` returns new proposals.
@@ -125,6 +143,8 @@ class Shrinker {
   ShrinkOptions options_;
   Listener listener_;
   Scenario best_;
+  // Twice those of the original run: a default may be a much faster pace.
+  std::uint64_t max_events_ = 0;
   std::vector<FaultSpec> merged_;  // faults that became part of another
 };
 

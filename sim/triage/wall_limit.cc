@@ -2,7 +2,7 @@
 // The cause may be an endless event, but also a busy machine or a stopped
 // process. So the error message blames the database only if an event used much
 // CPU time.
-#include "sim/triage/execute.h"
+#include "sim/triage/wall_limit.h"
 
 #include <signal.h>
 #include <sys/time.h>
@@ -13,11 +13,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "reports/history/describe.h"
 #include "sim/triage/worker_pool.h"
-#include "sim/cli/commands.h"
-#include "sim/cli/terminal.h"
+#include "sim/verdict/exit_code.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 // The timer ends the process if the limit passed this long ago, and the run has
@@ -25,7 +25,7 @@ namespace {
 constexpr std::int64_t kGrace = 2'000'000'000;
 // If the run got less CPU time than kGrace, the machine is probably busy. In
 // this case the timer ends the process only this long after the limit.
-constexpr std::int64_t kPatience = 60'000'000'000;
+constexpr std::int64_t kStarvedGrace = 60'000'000'000;
 
 // The end of the allowed time, by the host's clock.
 volatile std::int64_t wall_end = 0;
@@ -48,7 +48,7 @@ void SetTimer(long seconds) {
 
 // A signal handler: calls only async-signal-safe functions.
 void OnWallTimer(int) {
-  const std::int64_t late = sim::HostNanos() - wall_end;
+  const std::int64_t late = HostNanos() - wall_end;
   if (late < kGrace || printing) return;
   constexpr char kEndless[] =
       "INCONCLUSIVE   run.limits.wall exceeded: an event hangs or is very "
@@ -57,26 +57,26 @@ void OnWallTimer(int) {
       "INCONCLUSIVE   run.limits.wall exceeded, but the run got almost no CPU "
       "time: the machine was busy, or the process was stopped\n";
   ssize_t written = 0;
-  if (sim::ProcessCpuNanos() - cpu_at_look >= kGrace) {
+  if (ProcessCpuNanos() - cpu_at_look >= kGrace) {
     written = ::write(STDERR_FILENO, kEndless, sizeof(kEndless) - 1);
-  } else if (late >= kPatience) {
+  } else if (late >= kStarvedGrace) {
     written = ::write(STDERR_FILENO, kStarved, sizeof(kStarved) - 1);
   } else {
     return;
   }
-  ::_exit(written < 0 ? sim::kToolFailed : sim::kInconclusive);
+  ::_exit(written < 0 ? kToolFailed : kInconclusive);
 }
 
 }  // namespace
 
-void KeepWallLimit(const sim::Scenario& scenario, sim::RunOptions* run) {
+void KeepWallLimit(const Scenario& scenario, RunOptions* run) {
   const std::int64_t limit = scenario.run.limits.wall;
-  cpu_with_children_before = sim::CpuNanosWithChildren();
-  wall_end = sim::HostNanos() + limit;
-  cpu_at_look = sim::ProcessCpuNanos();
+  cpu_with_children_before = CpuNanosWithChildren();
+  wall_end = HostNanos() + limit;
+  cpu_at_look = ProcessCpuNanos();
   run->out_of_time = [limit] {
-    const std::int64_t now = sim::HostNanos();
-    cpu_at_look = sim::ProcessCpuNanos();
+    const std::int64_t now = HostNanos();
+    cpu_at_look = ProcessCpuNanos();
     if (now <= wall_end) return false;
     late_real_ns = limit + (now - wall_end);
     return true;
@@ -86,17 +86,17 @@ void KeepWallLimit(const sim::Scenario& scenario, sim::RunOptions* run) {
   if (!run->trace_sink) return;
   // Do not count the time for printing the trace: with `--log all | less` it
   // depends on the reader.
-  run->trace_sink =
-      [print = std::move(run->trace_sink)](const sim::TraceLine& line) {
-        const std::int64_t began = sim::HostNanos();
-        printing = true;
-        print(line);
-        wall_end = wall_end + (sim::HostNanos() - began);
-        printing = false;
-      };
+  run->trace_sink = [print =
+                         std::move(run->trace_sink)](const TraceLine& line) {
+    const std::int64_t began = HostNanos();
+    printing = true;
+    print(line);
+    wall_end = wall_end + (HostNanos() - began);
+    printing = false;
+  };
 }
 
-void EndWallLimit() {
+std::string EndWallLimit() {
   SetTimer(0);
   // Keep the handler installed, because a last SIGALRM may still arrive and
   // would otherwise kill the process.
@@ -104,12 +104,12 @@ void EndWallLimit() {
   // Warn if the run exceeded its limit and got less than half of one CPU core.
   const std::int64_t real_ns = std::exchange(late_real_ns, 0);
   const std::int64_t late_cpu_ns =
-      sim::CpuNanosWithChildren() - cpu_with_children_before;
-  if (late_cpu_ns >= real_ns / 2) return;
-  Err(absl::StrCat(
-      "warning: the machine was busy, or the process was stopped: the run got ",
-      sim::DurationText(late_cpu_ns), " of CPU time in ",
-      sim::DurationText(real_ns), "\n"));
+      CpuNanosWithChildren() - cpu_with_children_before;
+  if (late_cpu_ns >= real_ns / 2) return "";
+  return absl::StrCat(
+      "the machine was busy, or the process was stopped: the run got ",
+      reports::DurationText(late_cpu_ns), " of CPU time in ",
+      reports::DurationText(real_ns));
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -4,19 +4,20 @@
 // The run checks the time between events. If a single event never ends, a
 // timer signal ends the process a little later, with the exit code
 // "inconclusive".
-#ifndef WR_SIM_TRIAGE_EXECUTE_H_
-#define WR_SIM_TRIAGE_EXECUTE_H_
+#ifndef WR_SIM_TRIAGE_WALL_LIMIT_H_
+#define WR_SIM_TRIAGE_WALL_LIMIT_H_
 
 #include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // Starts to measure the time. REQUIRES: `run->trace_sink`, if any, is already
 // set. Call EndWallLimit after the run.
-void KeepWallLimit(const sim::Scenario& scenario, sim::RunOptions* run);
-void EndWallLimit();
+void KeepWallLimit(const Scenario& scenario, RunOptions* run);
+// Returns a warning if the limit was exceeded on a busy machine; otherwise "".
+std::string EndWallLimit();
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
-#endif  // WR_SIM_TRIAGE_EXECUTE_H_
+#endif  // WR_SIM_TRIAGE_WALL_LIMIT_H_

@@ -1,0 +1,86 @@
+// What one rerun of a failure has shown. A worker process sends it to its
+// parent.
+#ifndef WR_SIM_TRIAGE_TRIAL_H_
+#define WR_SIM_TRIAGE_TRIAL_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "sim/scenario/signature.h"
+#include "sim/verdict/judged_run.h"
+
+namespace wringer::sim {
+
+// What a design costs its clients.
+struct WriteCost {
+  Nanos write = 0;           // median write latency
+  Nanos outage = 0;          // LongestOutageOf the writes
+  std::uint64_t writes = 0;  // acknowledged
+  bool has_leader = false;
+  bool lost_leader = false;  // a leader's term ended during the load
+};
+WriteCost WriteCostOf(const RunResult& result);
+
+struct FiredFault {
+  Nanos at = 0;
+  bool effective = false;
+};
+
+// These have no pointers, so their bytes can be sent as they are.
+struct TrialFigures {
+  bool shows = false;  // a violation matches the signature
+  // Moreover, the run can replace the original as the example of the failure.
+  bool same = false;
+  // It does not show the failure, is conclusive, and breaks no other rule.
+  bool passes = false;
+  bool all_checks_hold = false;  // even those that the design need not pass
+  std::uint64_t events = 0;
+  std::uint64_t operations = 0;  // successful
+  WriteCost price{};
+  Nanos seen_at = -1;  // when the failure was detected; -1: after the load
+  Nanos detected_at = kNever;  // the same, also after the load
+  Nanos lost_at = -1;          // when a crash lost the write; -1: not traced
+  // The number of the key that the operations of `story` share, if any.
+  std::uint64_t story_key = ~std::uint64_t{0};
+};
+
+struct Trial : TrialFigures {
+  std::vector<std::uint64_t> story{};  // ids of the operations that prove it
+  std::map<std::string, FiredFault> fired{};  // by id
+};
+
+// The failure that reruns look for, and what else the original run showed.
+struct TargetFailure {
+  Signature signature;
+  bool waived = false;    // the scenario expects or permits it
+  bool is_first = true;   // no other violation explains it
+  bool stuck = false;     // the run also has liveness/stuck
+  bool has_load = false;  // a client made a call during the load
+  bool has_data = false;  // a checker had data, and so had each one of [expect]
+
+  // True if the failure is about progress, and so depends on run.settle.
+  bool liveness() const { return signature.rule.starts_with("liveness/"); }
+  // True if it is a limit of [expect], which is meant for the original load.
+  bool missed_limit() const {
+    return signature.rule.starts_with("expectation/") ||
+           signature.rule == "safety/late-convergence" ||
+           signature.rule == "liveness/slow-convergence";
+  }
+};
+
+// True if the run has a principal violation that faults or operations could
+// cause. The absence of a mark or of a violation is none.
+bool HasTargetFailure(const Verdict& verdict);
+// REQUIRES: HasTargetFailure.
+TargetFailure TargetFailureOf(const JudgedRun& run);
+
+Trial TrialOf(const JudgedRun& run, const TargetFailure& target);
+std::string EncodeTrial(const Trial& trial);
+// REQUIRES: EncodeTrial of the same build has made the bytes.
+Trial DecodeTrial(Slice bytes);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_TRIAGE_TRIAL_H_
