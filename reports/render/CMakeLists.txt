@@ -4,8 +4,10 @@ wringer_library(
   reports_render
   SOURCES
     annotations.cc
+    bug_report.cc
     check_lines.cc
     curves.cc
+    figures/latency_figure.cc
     figures/order_figure.cc
     figures/sequence_figure.cc
     figures/txn_figure.cc

@@ -11,36 +11,50 @@ namespace wringer::reports {
 namespace {
 
 constexpr std::size_t kNameColumns = 28;
-constexpr Slice kNotGuaranteed = "not guaranteed";
-
-std::string Line(const CheckResult& result, const Style& style) {
-  const CheckLabels labels = CheckLabelsOf(result);
-  switch (result.status) {
-    case CheckStatus::kHolds:
-      return CheckLine(LineSign::kHolds, labels.held, result.summary, "",
-                       style);
-    case CheckStatus::kViolated:
-      if (result.guaranteed) {
-        return CheckLine(LineSign::kViolated, labels.violated, result.summary,
-                         result.is_limit ? "EXPECTATION" : "SAFETY", style);
-      }
-      return CheckLine(LineSign::kNeutral, labels.violated, result.summary,
-                       kNotGuaranteed, style);
-    case CheckStatus::kInconclusive:
-      return CheckLine(
-          result.guaranteed ? LineSign::kWarning : LineSign::kNeutral,
-          labels.property,
-          absl::StrCat("undecided: ",
-                       result.notes.empty() ? "" : result.notes[0]),
-          "INCONCLUSIVE", style);
-    case CheckStatus::kNotApplicable:
-      break;
-  }
-  return CheckLine(LineSign::kNeutral, labels.property,
-                   absl::StrCat("not checked: ", result.summary), "", style);
-}
 
 }  // namespace
+
+VerdictLine LineOfCheck(const CheckResult& result) {
+  const CheckLabels labels = CheckLabelsOf(result);
+  VerdictLine line{LineSign::kNeutral, labels.property, result.summary, ""};
+  if (result.is_limit) line.kind = VerdictLine::kLimit;
+  switch (result.status) {
+    case CheckStatus::kHolds:
+      line.sign = LineSign::kHolds;
+      line.outcome = labels.held;
+      break;
+    case CheckStatus::kViolated:
+      line.outcome = labels.violated;
+      if (result.guaranteed) {
+        line.sign = LineSign::kViolated;
+        line.word = result.is_limit ? "EXPECTATION" : "SAFETY";
+      } else {
+        line.word = "not guaranteed";
+        // Lost writes are never left to a list of labels.
+        if (result.id != "lost-acks") line.kind = VerdictLine::kAllowed;
+      }
+      break;
+    case CheckStatus::kInconclusive:
+      line.text = absl::StrCat("undecided: ",
+                               result.notes.empty() ? "" : result.notes[0]);
+      line.word = "INCONCLUSIVE";
+      if (result.guaranteed) {
+        line.sign = LineSign::kWarning;
+      } else {
+        line.kind = VerdictLine::kNotChecked;
+      }
+      break;
+    case CheckStatus::kNotApplicable:
+      line.text = absl::StrCat("not checked: ", result.summary);
+      line.kind = VerdictLine::kNotChecked;
+      break;
+  }
+  return line;
+}
+
+std::size_t CheckTextColumns(const Style& style) {
+  return style.Columns() - kNameColumns - 6;
+}
 
 std::string CheckLine(LineSign sign, Slice name, Slice text, Slice verdict,
                       const Style& style) {
@@ -55,7 +69,7 @@ std::string CheckLine(LineSign sign, Slice name, Slice text, Slice verdict,
     look = {style.Sign("\u2717", "x"), Color::kBad};
   }
   if (sign == LineSign::kWarning) look = {"!", Color::kWarn};
-  const std::size_t room = style.Columns() - kNameColumns - 5 - verdict.size();
+  const std::size_t room = CheckTextColumns(style) + 1 - verdict.size();
   const std::string indent(kNameColumns + 5, ' ');
   std::string line = absl::StrCat("  ", style.Paint(look.color, look.sign), " ",
                                   PadRight(name, kNameColumns));
@@ -75,7 +89,8 @@ std::string CheckLines(const std::vector<CheckResult>& results,
                        const Style& style) {
   std::string text;
   for (const CheckResult& result : results) {
-    text.append(Line(result, style));
+    const VerdictLine line = LineOfCheck(result);
+    text += CheckLine(line.sign, line.label(), line.text, line.word, style);
   }
   return text;
 }

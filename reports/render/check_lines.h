@@ -15,6 +15,8 @@
 
 namespace wringer::reports {
 
+VerdictLine LineOfCheck(const CheckResult& result);
+
 // Each line ends in a newline. A violated check that cannot fail the run is
 // marked with a dot and the word "not guaranteed".
 std::string CheckLines(const std::vector<CheckResult>& results,
@@ -24,6 +26,9 @@ std::string CheckLines(const std::vector<CheckResult>& results,
 // availability and latency.
 std::string CheckLine(LineSign sign, Slice name, Slice text, Slice verdict,
                       const Style& style);
+
+// The columns that CheckLine has for `text`, if `verdict` is empty.
+std::size_t CheckTextColumns(const Style& style);
 
 }  // namespace wringer::reports
 

@@ -1,7 +1,6 @@
 #include "reports/render/curves.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 #include <vector>
 
@@ -17,7 +16,6 @@
 namespace wringer::reports {
 namespace {
 
-constexpr std::size_t kPoints = 240;
 constexpr std::size_t kLeaderLines = 4;
 constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
 // Minimum scales of the lag and disk curves. Without a minimum, normal values,
@@ -27,9 +25,12 @@ constexpr std::int64_t kQueueOfNote = 1000;  // thousandths of a request
 
 using Values = std::vector<std::int64_t>;
 
-// The width of a curve. The rest of its line takes at most 40 columns.
+// The width of a curve. It divides kLoadBuckets, and leaves at least 40 columns
+// for the rest of the line.
 std::size_t ColumnsFor(const Style& style) {
-  return static_cast<std::size_t>(std::clamp(style.width - 40, 20, 60));
+  auto columns = static_cast<std::size_t>(std::clamp(style.width - 40, 20, 60));
+  while (kLoadBuckets % columns != 0) --columns;
+  return columns;
 }
 
 std::int64_t GreatestOf(const Values& values) {
@@ -68,16 +69,21 @@ std::string Line(Slice name, const Values& values, const Style& style,
                       "   ", tell(greatest), "\n");
 }
 
-std::int64_t EndOfLoad(const RunReport& run, const History& history) {
-  const FinalState& final_state = history.final_state();
-  const bool known = final_state.recorded || final_state.healed_ns > 0;
-  return known ? std::min(run.end_ns, final_state.healed_ns) : run.end_ns;
-}
-
-Buckets LoadOf(const RunReport& run, const History& history,
-               std::size_t count) {
-  return BucketsOf(history, EndOfLoad(run, history), count,
-                   std::numeric_limits<std::uint32_t>::max());
+// Merges the buckets of the load into one for each column.
+Buckets LoadOf(const RunReport& run, std::size_t columns) {
+  const std::size_t size = kLoadBuckets / columns;
+  Buckets merged{run.load_bucket_ns * std::int64_t(size),
+                 std::vector<ReportBucket>(columns)};
+  for (std::size_t i = 0; i < run.load_buckets.size(); ++i) {
+    const ReportBucket& part = run.load_buckets[i];
+    ReportBucket& sum = merged.list[i / size];
+    sum.reads += part.reads;
+    sum.writes += part.writes;
+    sum.failed += part.failed;
+    sum.unknown += part.unknown;
+    sum.p99_ns = std::max(sum.p99_ns, part.p99_ns);
+  }
+  return merged;
 }
 
 std::string RatesText(const Buckets& buckets, const Style& style) {
@@ -120,10 +126,15 @@ std::string LeadersText(absl::Span<const ReportLeader> leaders,
   };
   std::vector<std::string> signs(columns, " ");
   Slice last;
+  std::size_t name_end = 0;
   for (const ReportLeader& leader : leaders) {
-    const std::size_t begin = column(leader.from_ns);
-    const std::size_t end = column(leader.to_ns + length_ns - 1);
     const Slice name = leader.node == last ? "" : Slice(leader.node);
+    // A name is written in full, even if its term is shorter.
+    const std::size_t begin = std::max(name_end, column(leader.from_ns));
+    name_end = begin + name.size();
+    if (name_end > columns) break;
+    const std::size_t end =
+        std::max(name_end, column(leader.to_ns + length_ns - 1));
     for (std::size_t at = begin; at < end; ++at) {
       const bool named = at - begin < name.size();
       signs[at] = std::string(named ? name.substr(at - begin, 1)
@@ -200,9 +211,9 @@ std::string NodesText(const RunReport& run, std::int64_t length_ns,
 
 void WriteNodes(const RunReport& run, std::int64_t length_ns,
                 JsonWriter* json) {
-  const auto lag = LinesOf(run, &ReportNodeCurve::lag, length_ns, kPoints);
+  const auto lag = LinesOf(run, &ReportNodeCurve::lag, length_ns, kLoadBuckets);
   const auto queue =
-      LinesOf(run, &ReportNodeCurve::disk_queue, length_ns, kPoints);
+      LinesOf(run, &ReportNodeCurve::disk_queue, length_ns, kLoadBuckets);
   json->Field("lag_unit", Slice(run.lag_unit)).Key("nodes").Array();
   for (std::size_t i = 0; i < lag.size(); ++i) {
     json->Object().Field("node", Slice(lag[i].name));
@@ -215,41 +226,43 @@ void WriteNodes(const RunReport& run, std::int64_t length_ns,
 
 }  // namespace
 
-std::string CurvesText(const RunReport& run, const History& history,
-                       const Style& style) {
+std::string CurvesText(const RunReport& run, bool verbose, const Style& style) {
   const std::size_t columns = ColumnsFor(style);
-  if (history.size() < columns) return "";
-  const Buckets buckets = LoadOf(run, history, columns);
+  const Buckets buckets = LoadOf(run, columns);
+  std::size_t calls = 0;
+  for (const ReportBucket& one : buckets.list)
+    calls += one.reads + one.writes + one.failed + one.unknown;
+  if (calls == 0 || (calls < columns && !verbose)) return "";
+  const bool one_group = run.leaders.empty() ||
+                         run.leaders.front().group == run.leaders.back().group;
   return absl::StrCat(
-      RatesText(buckets, style), LatencyText(buckets, style),
-      AllLeadersText(LeadersOf(history, EndOfLoad(run, history)),
-                     buckets.length_ns, style),
-      NodesText(run, buckets.length_ns, style));
+      RatesText(buckets, style), verbose ? LatencyText(buckets, style) : "",
+      verbose || one_group
+          ? AllLeadersText(run.leaders, buckets.length_ns, style)
+          : "",
+      verbose ? NodesText(run, buckets.length_ns, style) : "");
 }
 
-void WriteCurves(const RunReport& run, const History& history,
-                 JsonWriter* json) {
-  const Buckets buckets = LoadOf(run, history, kPoints);
-  json->Object().Field("bucket_ns", buckets.length_ns);
+void WriteCurves(const RunReport& run, JsonWriter* json) {
+  json->Object().Field("bucket_ns", run.load_bucket_ns);
   using B = ReportBucket;
-  json->List("reads", buckets.list, &B::reads);
-  json->List("writes", buckets.list, &B::writes);
-  json->List("failed", buckets.list, &B::failed);
-  json->List("unknown", buckets.list, &B::unknown);
-  json->List("failed_reads", buckets.list, &B::failed_reads);
-  json->List("unknown_reads", buckets.list, &B::unknown_reads);
-  json->List("p50_ns", buckets.list, &B::p50_ns);
-  json->List("p99_ns", buckets.list, &B::p99_ns);
+  json->List("reads", run.load_buckets, &B::reads);
+  json->List("writes", run.load_buckets, &B::writes);
+  json->List("failed", run.load_buckets, &B::failed);
+  json->List("unknown", run.load_buckets, &B::unknown);
+  json->List("failed_reads", run.load_buckets, &B::failed_reads);
+  json->List("unknown_reads", run.load_buckets, &B::unknown_reads);
+  json->List("p50_ns", run.load_buckets, &B::p50_ns);
+  json->List("p99_ns", run.load_buckets, &B::p99_ns);
   json->Key("leaders").Array();
-  for (const ReportLeader& leader :
-       LeadersOf(history, EndOfLoad(run, history))) {
+  for (const ReportLeader& leader : run.leaders) {
     json->Object().Field("node", Slice(leader.node));
     if (leader.group != 0) json->Field("group", std::uint64_t{leader.group});
     json->Field("term", leader.term).Field("from_ns", leader.from_ns);
     json->Field("to_ns", leader.to_ns).End();
   }
   json->End();
-  WriteNodes(run, buckets.length_ns, json);
+  WriteNodes(run, run.load_bucket_ns, json);
   json->End();
 }
 

@@ -17,23 +17,20 @@
 
 #include <string>
 
-#include "reports/history/history.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/style.h"
 #include "reports/report/run_report.h"
 
 namespace wringer::reports {
 
-// Covers the time of the load. Empty if the history has fewer operations than a
-// curve has columns; scans and transactions do not count.
-std::string CurvesText(const RunReport& run, const History& history,
-                       const Style& style);
+// Covers the time of the load. Empty if it has fewer calls than a curve has
+// columns. p99, lag, disk, and the leaders of several groups need `verbose`.
+std::string CurvesText(const RunReport& run, bool verbose, const Style& style);
 
 // Writes the curves as one JSON object of lists. A curve has one element for
 // each interval of "bucket_ns" until the load ended. The lists "leaders" and
 // "nodes" hold objects instead.
-void WriteCurves(const RunReport& run, const History& history,
-                 JsonWriter* json);
+void WriteCurves(const RunReport& run, JsonWriter* json);
 
 }  // namespace wringer::reports
 

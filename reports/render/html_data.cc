@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/html_text.h"
+#include "reports/render/run_text.h"
 #include "reports/report/figures.h"
 #include "reports/report/node_lines.h"
 
@@ -200,8 +201,10 @@ const char* VerdictName(ReportVerdict verdict) {
 void WriteRun(const RunReport& r, JsonWriter* json) {
   json->Field("format", "wringer-report-1");
   json->Field("verdict", VerdictName(r.verdict));
-  json->Field("head", r.head).Field("what", r.what).Field("why", r.why);
-  json->Field("repro", r.repro).Field("scenario", r.scenario_or_path());
+  WriteKeyFigures(r, json);
+  json->Field("violation", r.failure ? r.failure->id : "");
+  json->Field("head", PageHeading(r)).Field("what", r.what).Field("why", r.why);
+  json->Field("repro", r.replay).Field("scenario", r.scenario_or_path());
   json->Field("design", r.design).Field("seed", r.seed);
   json->Field("version", r.version).Field("commit", r.commit);
   json->Field("digest", DigestText(r.digest)).Field("events", r.events);
@@ -325,6 +328,13 @@ void WriteBuckets(const RunReport& r, JsonWriter* json) {
   json->List("unknown", r.buckets, &ReportBucket::unknown);
   json->List("p50", r.buckets, [](B b) { return Micros(b.p50_ns); });
   json->List("p99", r.buckets, [](B b) { return Micros(b.p99_ns); });
+  json->End().Key("outages").Array();
+  for (const ReportOutage& outage : r.outages) {
+    json->Object().Field("reads", outage.reads).Field("calls", outage.calls);
+    json->Field("from", Micros(outage.from_ns))
+        .Field("to", Micros(outage.to_ns));
+    json->Field("length", ShortDuration(outage.length_ns())).End();
+  }
   json->End().List("pace", r.pace).Field("lag_unit", r.lag_unit);
   WriteNodeLines(r, "lag", &ReportNodeCurve::lag, json);
   WriteNodeLines(r, "disk_queue", &ReportNodeCurve::disk_queue, json);

@@ -5,6 +5,7 @@
 // time, and indexes count from 0:
 //
 //   format, verdict (pass | fail | inconclusive), head, what, why, repro
+//   violation; result, lost_writes, longest_outage: as in RunJson, and in ns
 //   scenario, design, seed, version, commit, digest, events
 //   load, end                   when the clients ended, and when the run did
 //   nodes: ["n1", ..]  clients: how many  keys: ["k0", ..]
@@ -20,6 +21,7 @@
 //   settings: [[key, value, default], ..]     marks: [[name, count], ..]
 //   bucket: the length of the time intervals (buckets) of the charts
 //   buckets: {reads, writes, failed, unknown, p50, p99}   one value per bucket
+//   outages: [{reads, calls, from, to, length}]   length: as text
 //   pace: [percent, ..]   as in RunReport
 //   lag_unit: "entries"    lag, disk_queue: [["n1", [value per bucket]], ..],
 //     as in ReportNodeCurve; one line for all nodes if there are many

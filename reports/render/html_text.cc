@@ -15,6 +15,7 @@
 #include "reports/render/figures/sequence_figure.h"
 #include "reports/render/figures/txn_figure.h"
 #include "reports/render/logs/log_table.h"
+#include "reports/render/run_text.h"
 #include "reports/render/style.h"
 #include "reports/report/figures.h"
 
@@ -22,7 +23,7 @@ namespace wringer::reports {
 namespace {
 
 // Escapes a sentence, and sets what is between backticks as code.
-std::string Prose(Slice text) {
+std::string HtmlProse(Slice text) {
   const std::vector<Slice> parts = absl::StrSplit(text, '`');
   if (parts.size() % 2 == 0) return HtmlEscaped(text);
   std::string out;
@@ -40,7 +41,8 @@ std::string Element(Slice tag, Slice kind, Slice text) {
       kind.empty() ? "" : absl::StrCat(" class=\"", kind, "\"");
   const bool prose = tag == "p" || tag == "li" || tag == "h1";
   return absl::StrCat("<", tag, attribute, ">",
-                      prose ? Prose(text) : HtmlEscaped(text), "</", tag, ">");
+                      prose ? HtmlProse(text) : HtmlEscaped(text), "</", tag,
+                      ">");
 }
 
 std::string NodeLogHtml(const ReportSequence::NodeLog& log) {
@@ -100,51 +102,67 @@ std::string SequenceSections(const ReportSequence& sequence) {
 // The link holds the file, so that the reader needs nothing but the page.
 std::string Download(const RunReport& r) {
   if (r.scenario_text.empty()) return "";
-  // The name of the program, without the sender's directory.
-  Slice program = Slice(r.repro).substr(0, r.repro.find(' '));
-  program.remove_prefix(program.rfind('/') + 1);
   return absl::StrCat(
       "<p class=\"download\">On another machine: <a download=\"scenario.toml\" "
       "href=\"data:application/toml;base64,",
       absl::Base64Escape(r.scenario_text),
       "\">Download the scenario</a> with its seed and all settings. "
       "<code>",
-      HtmlEscaped(program),
+      HtmlEscaped(r.program),
       " run scenario.toml</code> reproduces this run.</p>\n");
 }
 
-// True if the run passes although it breaks a rule. The headline then says that
-// the scenario expects this, or that the design allows it.
-bool ShowsViolation(const RunReport& r) {
-  return r.verdict == ReportVerdict::kPass && !r.stories.empty();
+std::string Flag(const RunReport& r) {
+  const bool bad = r.failure.has_value();
+  const char* const sign = r.verdict == ReportVerdict::kFail ? "\u2717 "
+                           : r.verdict == ReportVerdict::kInconclusive ? "? "
+                           : bad || r.stopped                          ? ""
+                                              : "\u2713 ";
+  return Element("span", bad ? "flag fail" : "flag",
+                 absl::StrCat(sign, VerdictWord(r)));
+}
+
+// A paragraph of the header; empty if `text` is.
+std::string LabeledParagraph(Slice label, Slice text) {
+  if (text.empty()) return "";
+  return absl::StrCat("<p><b>", label, ":</b> ", HtmlProse(text), "</p>");
+}
+
+// Names the needed faults, because the story is further down.
+std::string NeedsSentence(const RunReport& r) {
+  constexpr std::size_t kMaxNamed = 6;
+  if (r.causes.needed.empty()) return "";
+  std::vector<std::string> faults;
+  for (const ReportFault& fault : r.faults) {
+    if (fault.need != ReportFault::kNeeded) continue;
+    faults.push_back(
+        absl::StrCat(fault.title, " at ", MomentText(fault.from_ns)));
+  }
+  ReportCauses causes = r.causes;
+  if (!faults.empty() && faults.size() <= kMaxNamed)
+    absl::StrAppend(&causes.needed, " (", absl::StrJoin(faults, "; "), ")");
+  return NeedsText(causes) + ".";
 }
 
 std::string Header(const RunReport& r) {
-  const bool fail = r.verdict == ReportVerdict::kFail;
-  const bool pass = r.verdict == ReportVerdict::kPass;
   std::string out = "<header>\n<p class=\"ids\">";
   for (const std::string& id :
        {r.scenario_or_path(), r.design, absl::StrCat("seed ", r.seed),
         absl::StrCat("wringer ", r.version, " (", r.commit, ")")}) {
     absl::StrAppend(&out, Element("span", "", id), " ");
   }
-  absl::StrAppend(&out, "</p>\n<div class=\"verdict\">",
-                  fail ? "<span class=\"flag fail\">\u2717 FAIL</span>"
-                  : ShowsViolation(r)
-                      ? "<span class=\"flag fail\">VIOLATION</span>"
-                  : pass ? "<span class=\"flag\">\u2713 PASS</span>"
-                         : "<span class=\"flag\">? NO VERDICT</span>",
-                  Element("h1", "", r.head), "\n<p>", Prose(r.what));
-  if (!r.why.empty()) {
-    absl::StrAppend(&out, " <b>Why:</b> ", Prose(r.why));
-  }
-  if (!r.causes.needed.empty()) {
-    absl::StrAppend(&out, "</p><p><b>Causes:</b> ", Prose(r.causes.needed));
+  absl::StrAppend(&out, "</p>\n<div class=\"verdict\">", Flag(r),
+                  Element("h1", "", PageHeading(r)), "\n", InTag("p", r.what),
+                  LabeledParagraph("Observed", r.why),
+                  LabeledParagraph("Needs", NeedsSentence(r)));
+  if (r.failure && r.failure->shrunk_from) {
+    out += LabeledParagraph(r.failure->name,
+                            ShrunkText(*r.failure->shrunk_from) + ".");
   }
   absl::StrAppend(&out,
-                  "</p></div>\n<div class=\"repro\"><span>Reproduce</span>"
+                  "</div>\n<div class=\"repro\"><span>Reproduce</span>"
                   "<code id=\"command\">",
-                  HtmlEscaped(r.repro),
+                  HtmlEscaped(r.replay),
                   "</code><button type=\"button\" id=\"copy\" hidden>Copy"
                   "</button></div>\n",
                   Download(r));
@@ -188,10 +206,7 @@ std::string StoryElement(const ReportStory& story, bool open) {
                     "</li>\n");
   }
   absl::StrAppend(&out, "</ol>\n");
-  if (!story.rule.empty()) {
-    absl::StrAppend(&out, "<p class=\"note\"><b>Violated property:</b> ",
-                    Prose(story.rule), "</p>");
-  }
+  if (!story.rule.empty()) out += Element("p", "note", story.rule);
   if (!story.other_faults.empty()) {
     absl::StrAppend(&out,
                     "<p class=\"note\"><b>Other faults at that time:</b> ",
@@ -207,10 +222,17 @@ std::string Experiments(const ReportCauses& causes) {
       Element("p", "note", causes.method), "</section>\n");
 }
 
-std::string Observations(const ReportCauses& causes) {
-  if (causes.observations.empty()) return "";
+std::string Observations(const RunReport& r) {
+  std::vector<ReportObservation> all;
+  if (r.failure && !r.failure->stack.empty())
+    all.push_back({"The stack of the crash", r.failure->stack});
+  if (!r.log_excerpt.empty())
+    all.push_back(
+        {"The rarest log lines", LogExcerptLines(r, r.log_excerpt.size())});
+  absl::c_copy(r.causes.observations, std::back_inserter(all));
+  if (all.empty()) return "";
   std::string out = "<section class=\"observations\"><h2>Observations</h2>\n";
-  for (const ReportObservation& one : causes.observations) {
+  for (const ReportObservation& one : all) {
     absl::StrAppend(&out, InTag("p", one.title + ":"),
                     InTag("pre", absl::StrJoin(one.lines, "\n")), "\n");
   }
@@ -225,7 +247,7 @@ std::string Remedies(const ReportCauses& causes) {
       "these changes "
       "prevented the violation:</p>\n<ul>\n";
   for (const ReportRemedy& one : causes.remedies) {
-    absl::StrAppend(&out, "<li>", Prose(one.text),
+    absl::StrAppend(&out, "<li>", HtmlProse(one.text),
                     Element("span", "d", one.detail),
                     Element("code", "", one.settings), "</li>\n");
   }
@@ -387,7 +409,7 @@ std::string Stage(const RunReport& r) {
       "<div class=\"main\"><div id=\"picture\"><noscript><p class=\"note\">The "
       "timeline needs JavaScript. The text of this report has the same "
       "information.</p></noscript></div>\n";
-  absl::StrAppend(&out, Shards(r), Observations(r.causes),
+  absl::StrAppend(&out, Shards(r), Observations(r),
                   "</div>\n<div class=\"side\">\n");
   for (std::size_t i = 0; i < r.stories.size(); ++i) {
     absl::StrAppend(&out, StoryElement(r.stories[i], i == 0));
@@ -417,7 +439,8 @@ std::string CheckRow(const ReportCheck& check) {
                                              "<b>undecided</b>", ""};
   std::string result = kResults[check.result];
   if (!check.summary.empty()) {
-    absl::StrAppend(&result, result.empty() ? "" : ": ", Prose(check.summary));
+    absl::StrAppend(&result, result.empty() ? "" : ": ",
+                    HtmlProse(check.summary));
   }
   if (check.expected) {
     absl::StrAppend(&result, " <span class=\"t\">(expected here)</span>");
@@ -540,6 +563,12 @@ std::string Figures(const RunReport& r) {
   return absl::StrCat(out, "</tbody></table>\n");
 }
 
+std::string VerboseText(const RunReport& r) {
+  const RunTextOptions options{.verbose = true, .real_time = false};
+  return absl::StrCat(RunSummaryText(r, options, {}),
+                      ExplanationText(r, options, {}), RunEnding(r, {}));
+}
+
 }  // namespace
 
 std::string InTag(Slice tag, Slice text) { return Element(tag, "", text); }
@@ -552,18 +581,25 @@ std::string DataElement(Slice json) {
                       "</script>\n");
 }
 
+std::string PageHeading(const RunReport& report) {
+  std::string text = report.headline;
+  if (report.failure && !report.failure->permission.empty()) {
+    absl::StrAppend(&text, "; ", report.failure->permission);
+  } else if (report.expected_seen && report.verdict == ReportVerdict::kPass) {
+    text += ", as the scenario expects";
+  }
+  return text.ends_with('.') ? text : text + ".";
+}
+
 std::string PageTitle(const RunReport& report) {
-  const char* const sign = report.verdict == ReportVerdict::kFail ? "FAIL "
-                           : ShowsViolation(report)               ? "VIOLATION "
-                           : report.verdict == ReportVerdict::kPass ? "PASS "
-                                                                    : "? ";
-  return Element("title", "", absl::StrCat(sign, report.head));
+  return Element("title", "",
+                 absl::StrCat(VerdictWord(report), " ", PageHeading(report)));
 }
 
 std::string PageText(const RunReport& r) {
   const std::string charts =
       !r.sequence.rows.empty()
-          ? SequenceSections(r.sequence) + Observations(r.causes)
+          ? SequenceSections(r.sequence) + Observations(r)
           : Stage(r) +
                 "<section id=\"curves\" aria-label=\"Curves over "
                 "time\"></section>\n" +
@@ -574,7 +610,7 @@ std::string PageText(const RunReport& r) {
       "</section>\n<section>", Faults(r), Settings(r),
       "</section>\n</div>\n<details class=\"text\"><summary>The same report as "
       "text</summary><pre>",
-      HtmlEscaped(r.text), "</pre></details>\n</main>\n");
+      HtmlEscaped(VerboseText(r)), "</pre></details>\n</main>\n");
 }
 
 }  // namespace wringer::reports

@@ -28,6 +28,8 @@ std::string InTag(Slice tag, Slice text);
 // <script id="data"> with a JSON document for the scripts of the page.
 std::string DataElement(Slice json);
 
+// The headline as a sentence, with what expects or permits the violation.
+std::string PageHeading(const RunReport& report);
 std::string PageTitle(const RunReport& report);
 std::string PageText(const RunReport& report);
 

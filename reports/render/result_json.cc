@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "reports/history/describe.h"
 #include "reports/render/foreign_timeline.h"
+#include "reports/report/from_history.h"
 
 namespace wringer::reports {
 namespace {
@@ -58,40 +59,39 @@ void WriteAll(const std::vector<CheckResult>& results, const OpWriter& write_op,
   json->End();
 }
 
-void WriteOp(const History& history, OpIndex index, JsonWriter* json) {
-  const Operation& op = history.op(index);
-  json->Object().Field("op", op.op_id);
-  json->Field("client", std::uint64_t{op.client});
-  json->Field("text", ActionText(history, op));
-  json->Field("outcome", OutcomeName(op.outcome));
-  json->Field("node", history.name(op.node));
-  json->Field("call_ns", op.call_ns).Key("return_ns");
-  if (op.return_ns == kNeverNs) {
-    json->Null();
-  } else {
-    json->Int(op.return_ns);
-  }
-  if (op.place.present()) {
-    json->Field("term", std::uint64_t{op.place.term});
-    json->Field("index", op.place.index);
+void WriteOp(const ReportWitness& op, JsonWriter* json) {
+  json->Object().Field("op", op.id).Field("client", std::uint64_t{op.client});
+  json->Field("text", op.text).Field("outcome", op.outcome);
+  json->Field("node", op.node).Field("call_ns", op.call_ns).Key("return_ns");
+  op.return_ns ? json->Int(*op.return_ns) : json->Null();
+  if (op.term_and_index) {
+    json->Field("term", op.term_and_index->first);
+    json->Field("index", op.term_and_index->second);
   }
   json->End();
 }
 
 }  // namespace
 
-void WriteResults(const History& history,
-                  const std::vector<CheckResult>& results, JsonWriter* json) {
+void WriteResults(const ReportResults& results, JsonWriter* json) {
   WriteAll(
-      results, [&](OpIndex op, JsonWriter* out) { WriteOp(history, op, out); },
+      results.checks,
+      [&](OpIndex op, JsonWriter* out) {
+        WriteOp(results.operations.at(op), out);
+      },
       [&](const Finding& finding) {
         std::vector<std::string> ids;
         for (const std::uint32_t fault : finding.faults) {
-          ids.push_back(history.faults()[fault].id);
+          ids.push_back(results.fault_ids[fault]);
         }
         return ids;
       },
       json);
+}
+
+void WriteResults(const History& history,
+                  const std::vector<CheckResult>& results, JsonWriter* json) {
+  WriteResults(ReportResultsOf(history, results), json);
 }
 
 void WriteForeignResults(const ForeignHistory& history,

@@ -9,10 +9,12 @@
 #include "reports/check/check_result.h"
 #include "reports/history/foreign.h"
 #include "reports/history/json_writer.h"
+#include "reports/report/run_report.h"
 
 namespace wringer::reports {
 
 // Writes an array with one object for each check.
+void WriteResults(const ReportResults& results, JsonWriter* json);
 void WriteResults(const History& history,
                   const std::vector<CheckResult>& results, JsonWriter* json);
 void WriteForeignResults(const ForeignHistory& history,

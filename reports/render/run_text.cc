@@ -4,14 +4,14 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "reports/check/check_history.h"
+#include "absl/strings/str_join.h"
 #include "reports/history/describe.h"
-#include "reports/history/json_writer.h"
+#include "reports/history/sort_by.h"
+#include "reports/history/utf8.h"
 #include "reports/render/check_lines.h"
 #include "reports/render/curves.h"
 #include "reports/render/result_json.h"
 #include "reports/render/story.h"
-#include "reports/render/timeline.h"
 #include "reports/report/figures.h"
 
 namespace wringer::reports {
@@ -68,46 +68,77 @@ std::string MembersText(const RunReport& run) {
   return out;
 }
 
-std::string FiguresText(const CheckedRun& checked,
-                        const RunTextOptions& options, const Style& style) {
-  const RunReport& run = checked.report;
+std::string Counted(std::uint64_t count, Slice noun) {
+  return absl::StrCat(CountText(count), " ", noun, count == 1 ? "" : "s");
+}
+
+std::string VerboseFigures(const RunReport& run, const RunTextOptions& options,
+                           const Style& style) {
   std::string out = absl::StrCat(
       "  time      ", ShortDuration(run.boot_ns + run.end_ns), " simulated");
-  if (run.real_ns > 0) {
+  if (run.real_ns > 0 && options.real_time) {
     absl::StrAppend(&out, " in ", ShortDuration(run.real_ns), " real (",
                     CountText(static_cast<std::uint64_t>(
                         (run.boot_ns + run.end_ns) / run.real_ns)),
                     "x)");
   }
-  if (options.verbose) {
-    absl::StrAppend(&out, ", ", CountText(run.events), " events");
-  }
-  out += "\n";
-  absl::StrAppend(&out, "  clients   ", CountText(run.called),
-                  run.called == 1 ? " operation: " : " operations: ",
+  absl::StrAppend(&out, ", ", CountText(run.events), " events, digest ",
+                  DigestText(run.digest), "\n  clients   ",
+                  Counted(run.called, "operation"), ": ",
                   CountText(run.answered), " ok, ", CountText(run.failed),
                   " failed, ", CountText(run.unknown), " outcome unknown\n",
-                  CurvesText(run, checked.history, style));
+                  CurvesText(run, /*verbose=*/true, style));
   const FaultCounts faults = Count(run.faults);
   if (faults.planned > 0) {
     absl::StrAppend(
         &out, "  faults    ", faults.planned, " planned, ", faults.fired,
         " fired, ", faults.effective, " had an effect",
         faults.masked > 0 ? absl::StrCat(", ", faults.masked, " masked") : "",
-        options.ledger ? "" : "  (--ledger)", "\n");
+        "\n");
   }
-  absl::StrAppend(&out, ShardsText(run), MembersText(run));
-  if (options.verbose) {
-    absl::StrAppend(&out, "  design    ", run.design_class,
-                    "; under these faults it may violate ", run.may_violate,
-                    "\n");
-  }
+  absl::StrAppend(&out, ShardsText(run), MembersText(run), "  design    ",
+                  run.design_class, "; under these faults it may violate ",
+                  run.may_violate, "\n");
   if (run.judged < run.with_guarantee) {
     absl::StrAppend(&out, "  checked   ", CountText(run.judged), " of ",
                     CountText(run.with_guarantee), " responses; ",
                     run.not_judged, "\n");
   }
+  for (const auto& [bug, reached] : run.planted) {
+    if (reached == 0) continue;  // `run.lines` already warns of this
+    absl::StrAppend(&out, "  planted   ", bug, " (line reached ",
+                    CountText(reached), "x)\n");
+  }
   return out;
+}
+
+// Names the faults if they fit into one line, and no story will name them.
+std::string FaultsLine(const RunReport& run, const Style& style) {
+  std::vector<const ReportFault*> faults;
+  for (const ReportFault& fault : run.faults) {
+    if (fault.effective() && !fault.is_heal()) faults.push_back(&fault);
+  }
+  if (faults.empty() || !run.stories.empty()) return "";
+  StableSortBy(faults, [](const ReportFault* fault) { return fault->from_ns; });
+  std::string line = "  faults    ";
+  for (const ReportFault* fault : faults) {
+    absl::StrAppend(&line, fault == faults[0] ? "" : "; ",
+                    ShortDuration(fault->from_ns), ": ", fault->title);
+  }
+  return Utf8Columns(line) > style.Columns() ? "" : line + "\n";
+}
+
+std::string ShortFigures(const RunReport& run, const Style& style) {
+  const FaultCounts faults = Count(run.faults);
+  return absl::StrCat(
+      "  run       ", ShortDuration(run.load_to_ns), " of load, ",
+      Counted(run.called, "operation"), ", ",
+      faults.planned == 0 ? "no faults"
+      : faults.effective == faults.planned
+          ? Counted(faults.planned, "fault")
+          : absl::StrCat(faults.effective, " of ",
+                         Counted(faults.planned, "fault"), " had an effect"),
+      "\n", CurvesText(run, /*verbose=*/false, style), FaultsLine(run, style));
 }
 
 std::string EffectText(const ReportFault& row, const Style& style) {
@@ -148,22 +179,244 @@ std::string LedgerText(const std::vector<ReportFault>& ledger,
   return out;
 }
 
-// Returns the finding to explain: the first violation of a guarantee of the
-// design. If there is none and the scenario expects a violation, returns the
-// first finding of that kind, or else of any check.
-const Finding* FindingToTell(const CheckedRun& run) {
-  const Finding* finding = FirstFinding(run.checks);
-  if (finding != nullptr || run.report.expected.empty()) return finding;
-  for (const CheckResult& check : run.checks) {
-    for (const Finding& one : check.findings) {
-      if ("safety/" + one.kind == run.report.expected) return &one;
+// Lists as many of `items` as fit into `columns`, and counts the others.
+std::string ListIn(const std::vector<std::string>& items, std::size_t columns) {
+  for (std::size_t shown = items.size();; --shown) {
+    std::string text = absl::StrJoin(
+        items.begin(), items.begin() + std::ptrdiff_t(shown), ", ");
+    if (shown < items.size())
+      absl::StrAppend(&text, ", and ", items.size() - shown, " more");
+    if (shown <= 1 || Utf8Columns(text) <= columns) return text;
+  }
+}
+
+std::vector<VerdictLine> AllLines(const RunReport& run) {
+  std::vector<VerdictLine> lines;
+  for (const CheckResult& check : run.results.checks)
+    lines.push_back(LineOfCheck(check));
+  lines.insert(lines.end(), run.lines.begin(), run.lines.end());
+  return lines;
+}
+
+std::string VerboseChecks(const RunReport& run, const Style& style) {
+  std::string out;
+  for (const VerdictLine& line : AllLines(run))
+    out += CheckLine(line.sign, line.label(), line.text, line.word, style);
+  return out;
+}
+
+// The short form of the checks: what failed, limits and measurements, and one
+// line each for what was allowed, what held, and what was not checked.
+class ShortChecks {
+ public:
+  ShortChecks(const RunReport& run, const Style& style)
+      : run_(run), style_(style) {
+    if (run.judged < run.with_guarantee) {
+      not_checked_.push_back(
+          absl::StrCat(CountText(run.with_guarantee - run.judged), " of ",
+                       CountText(run.with_guarantee), " responses"));
+    }
+    for (const VerdictLine& line : AllLines(run)) Add(line);
+    for (const CheckResult& check : run.results.checks) {
+      if (check.id == "lost-acks" && check.holds() &&
+          check.verified < check.coverage) {
+        not_checked_.push_back(
+            Counted(check.coverage - check.verified, "overwritten write"));
+      }
     }
   }
-  for (const CheckResult& check : run.checks) {
-    if (!check.findings.empty()) return &check.findings[0];
+
+  std::string Text() const {
+    std::string out = failed_;
+    out += List(LineSign::kViolated,
+                failed_.empty() ? "violated" : "also violated", other_failed_);
+    out += shown_;
+    if (run_.failure || allowed_.size() > kMaxLines) {
+      out += List(LineSign::kNeutral, "allowed violations", allowed_);
+    } else {
+      out += allowed_lines_;
+    }
+    out +=
+        List(LineSign::kHolds, Counted(held_.size(), "check") + " held", held_);
+    if (run_.verdict == ReportVerdict::kFail) return out;
+    return out + List(LineSign::kNeutral, "not checked", not_checked_);
   }
-  return nullptr;
+
+ private:
+  // Of failed checks, and of allowed violations. Any more are only named.
+  static constexpr std::size_t kMaxLines = 4;
+
+  static void AddOnce(std::string item, std::vector<std::string>* list) {
+    if (!absl::c_linear_search(*list, item)) list->push_back(std::move(item));
+  }
+
+  void Add(const VerdictLine& line) {
+    const bool violated = line.sign == LineSign::kViolated;
+    const std::string text = CheckLine(line.sign, line.label(), line.text,
+                                       violated ? "" : line.word, style_);
+    if (line.kind == VerdictLine::kDetail) return;
+    if (line.kind == VerdictLine::kNotChecked) {
+      AddOnce(line.name, &not_checked_);
+    } else if (line.kind == VerdictLine::kAllowed) {
+      allowed_.push_back(line.label());
+      allowed_lines_ += text;
+    } else if (line.kind == VerdictLine::kLimit) {
+      (violated ? failed_ : shown_) += text;
+    } else if (line.sign == LineSign::kHolds) {
+      held_.push_back(line.label());
+    } else if (!violated) {
+      shown_ += text;
+    } else if (absl::c_linear_search(failed_labels_, line.label())) {
+      return;
+    } else if (line.kind == VerdictLine::kOracle ||
+               failed_labels_.size() == kMaxLines) {
+      AddOnce(line.label(), &other_failed_);
+    } else {
+      failed_labels_.push_back(line.label());
+      failed_ += text;
+    }
+  }
+
+  std::string List(LineSign sign, Slice name,
+                   const std::vector<std::string>& items) const {
+    if (items.empty()) return "";
+    return CheckLine(sign, name, ListIn(items, CheckTextColumns(style_)), "",
+                     style_);
+  }
+
+  const RunReport& run_;
+  const Style& style_;
+  std::string failed_;
+  std::vector<std::string> failed_labels_;
+  std::string shown_;
+  std::string allowed_lines_;
+  std::vector<std::string> other_failed_;
+  std::vector<std::string> allowed_;
+  std::vector<std::string> held_;
+  std::vector<std::string> not_checked_;
+};
+
+// ---- the explanation ----
+
+// "  Needs         2 of the 5 faults"; empty if `text` is.
+std::string Labeled(Slice label, const std::string& text, const Style& style) {
+  if (text.empty()) return "";
+  return Folded("  " + PadRight(label, 14), text, style.Columns());
 }
+
+// Commands, paths and log lines are not wrapped, so that they can be copied.
+std::string Verbatim(Slice label, const std::vector<std::string>& lines) {
+  std::string out;
+  for (const std::string& line : lines)
+    absl::StrAppend(&out, "  ", PadRight(out.empty() ? label : "", 14), line,
+                    "\n");
+  return out;
+}
+
+std::string StepText(const ReportStep& step, bool verbose, const Style& style) {
+  constexpr std::size_t kActionColumns = 34;
+  std::string text = step.action.empty() ? step.text : step.action;
+  if (!step.result.empty()) {
+    text = absl::StrCat(PadRight(text, kActionColumns), "  ", step.result);
+  } else if (!step.detail.empty() &&
+             (verbose || step.source == ReportStep::kInside)) {
+    absl::StrAppend(&text, step.action.empty() ? " " : ". ", step.detail);
+  }
+  return Folded(absl::StrCat("  ", PadLeft(MomentText(step.at_ns), 10), "    "),
+                text, style.Columns());
+}
+
+// Unless `verbose`, the outline is filled up with the last steps inside the
+// nodes, so that a story without operations still says something.
+std::string StepsText(const ReportStory& story, bool verbose,
+                      const Style& style) {
+  constexpr std::ptrdiff_t kWantedSteps = 7;
+  const auto count = [&story](ReportStep::Source source) {
+    return std::ranges::count(story.steps, source, &ReportStep::source);
+  };
+  std::ptrdiff_t surplus =
+      count(ReportStep::kOutline) + count(ReportStep::kInside) - kWantedSteps;
+  std::string out;
+  for (const ReportStep& step : story.steps) {
+    if (!verbose && (step.source == ReportStep::kBackground ||
+                     (step.source == ReportStep::kInside && surplus-- > 0))) {
+      continue;
+    }
+    out += StepText(step, verbose, style);
+  }
+  return out;
+}
+
+// Empty if the line about the longest outages says it all.
+std::string OutageList(const RunReport& run) {
+  std::vector<std::string> lines;
+  for (const ReportOutage& outage : run.outages)
+    lines.push_back(OutageText(outage));
+  return lines.size() <= 2 ? "" : Verbatim("Outages", lines);
+}
+
+std::string ExplanationTitle(const RunReport& run, const Style& style) {
+  const ReportFailure& failure = *run.failure;
+  const std::string& title = run.stories[0].title;
+  if (!failure.shrunk_from && failure.directory.empty())
+    return style.Paint(Color::kBold, title);
+  return absl::StrCat(
+      style.Paint(Color::kBad, style.Sign("\u2717 ", "x ")),
+      style.Paint(Color::kBold, failure.name), "   ",
+      failure.shrunk_from ? ShrunkText(*failure.shrunk_from) : title);
+}
+
+// What the steps alone do not show: the cause, or else the conclusion of the
+// checker.
+std::string ObservedText(const RunReport& run) {
+  const ReportStory& story = run.stories[0];
+  const std::string& text =
+      run.why.empty() && !story.proof.empty() ? story.proof.back() : run.why;
+  return std::ranges::count(story.steps, text, &ReportStep::text) > 0 ? ""
+                                                                      : text;
+}
+
+std::string RemediesText(const ReportCauses& causes, bool verbose,
+                         const Style& style) {
+  constexpr std::size_t kMaxRemedies = 2;
+  std::string out;
+  for (std::size_t i = 0; i < causes.remedies.size(); ++i) {
+    if (i == kMaxRemedies && !verbose) break;
+    out += Verbatim("Prevented by", {causes.remedies[i].settings});
+    if (verbose) out += Labeled("", causes.remedies[i].detail, style);
+  }
+  return out;
+}
+
+std::string ObservationsText(const std::vector<ReportObservation>& all,
+                             const Style& style) {
+  std::string out;
+  for (const auto& [title, lines] : all) {
+    out += "\n";
+    for (const std::string& line : Fold(title, style.Columns()))
+      absl::StrAppend(&out, style.Paint(Color::kBold, line), "\n");
+    for (const std::string& line : lines)
+      absl::StrAppend(&out, "  ", line, "\n");
+  }
+  return out;
+}
+
+std::string VerboseExplanation(const RunReport& run, const Style& style) {
+  const ReportStory& story = run.stories[0];
+  std::string out =
+      absl::StrCat(Labeled("Other faults", story.other_faults, style),
+                   Labeled("Experiments", run.causes.method, style), "\n",
+                   style.Paint(Color::kBold, "Explanation"), "\n");
+  std::vector<std::string> sentences = story.proof;
+  sentences.push_back(story.rule);
+  for (std::size_t i = 0; i < sentences.size(); ++i)
+    out +=
+        Folded(absl::StrCat("  ", i + 1, ". "), sentences[i], style.Columns());
+  return absl::StrCat(out, ObservationsText(run.causes.observations, style),
+                      ObservationsText(run.details, style));
+}
+
+// ---- the last line, and JSON ----
 
 const char* ResultName(ReportFault::Result result) {
   switch (result) {
@@ -199,25 +452,109 @@ std::string AllowedViolationsText(const RunReport& run) {
   return text;
 }
 
-// The first reason for which a run is inconclusive; "" if none is known.
-std::string InconclusiveText(const RunReport& run) {
-  for (const VerdictLine& line : run.lines) {
-    if (line.word != "INCONCLUSIVE") continue;
-    return absl::StrCat(line.name, ": ",
-                        line.text.substr(0, line.text.find('\n')));
+// What follows VerdictWord.
+std::string VerdictReason(const RunReport& run) {
+  if (run.verdict == ReportVerdict::kInconclusive) return run.undecided;
+  if (run.verdict == ReportVerdict::kPass && run.stopped) {
+    // Halts are judged only at the end of a run.
+    if (!run.halts.empty()) return "a node has halted";
+    return absl::StrCat(run.expected_seen ? "shows " + run.expected
+                        : !run.expected.empty()
+                            ? "does not show " + run.expected
+                        : run.failure ? "shows " + run.failure->id
+                                      : "no violations",
+                        " so far");
   }
-  for (const ReportRule& rule : run.rules) {
-    if (rule.status == "undecided" && rule.waiver.empty()) {
-      return absl::StrCat(rule.id, " is undecided");
+  if (!run.failure) return AllowedViolationsText(run);
+  if (!run.failure->permission.empty())
+    return absl::StrCat(run.headline, "; ", run.failure->permission);
+  return absl::StrCat(run.failure->id, ": ", run.headline,
+                      run.failing() == nullptr || run.expected.empty()
+                          ? ""
+                          : "; the scenario does not expect this");
+}
+
+void WriteOutage(Slice key, const std::optional<ReportOutage>& outage,
+                 JsonWriter* json) {
+  json->Key(key);
+  if (!outage) {
+    json->Null();
+    return;
+  }
+  json->Object().Field("calls", outage->calls);
+  json->Field("from_ns", outage->from_ns);
+  json->Field("length_ns", outage->length_ns()).End();
+}
+
+void WriteObservations(Slice key, const std::vector<ReportObservation>& all,
+                       JsonWriter* json) {
+  json->Key(key).Array();
+  for (const auto& [title, lines] : all)
+    json->Object().Field("title", title).Field("lines", lines).End();
+  json->End();
+}
+
+void WriteCauses(const RunReport& run, JsonWriter* json) {
+  for (const auto& [key, need] :
+       {std::pair("needed_faults", ReportFault::kNeeded),
+        std::pair("suspected_faults", ReportFault::kSuspected)}) {
+    json->Key(key).Array();
+    for (const ReportFault& fault : run.faults) {
+      if (fault.need == need) json->String(fault.id);
     }
+    json->End();
   }
-  return "";
+  const ReportCauses& causes = run.causes;
+  json->Field("needed_settings", causes.needed_settings);
+  json->Key("preventions").Array();
+  for (const ReportRemedy& remedy : causes.remedies) {
+    json->Object().Field("settings", remedy.settings);
+    json->Field("text", remedy.text).Field("cost", remedy.detail).End();
+  }
+  json->End().Field("reruns", causes.reruns);
+  json->Field("budget_ended", causes.budget_ended);
+  WriteObservations("observations", causes.observations, json);
+}
+
+void WriteFailure(const RunReport& run, JsonWriter* json) {
+  const ReportFailure& failure = *run.failure;
+  json->Object().Field("name", failure.name).Field("violation", failure.id);
+  json->Field("headline", run.headline).Key("signature").Object();
+  for (const auto& [key, value] : failure.signature) {
+    std::visit([json, &name = key](const auto& one) { json->Field(name, one); },
+               value);
+  }
+  json->End().Field("directory", failure.directory).Field("replay", run.replay);
+  json->Field("from_ns", failure.from_ns).Field("to_ns", failure.to_ns);
+  json->Field("node", failure.node).Field("stack", failure.stack);
+  WriteKeyFigures(run, json);
+  json->Key("shrunk_from");
+  if (const auto& from = failure.shrunk_from) {
+    json->Object().Field("seed", from->seed);
+    json->Field("operations", from->operations).Field("faults", from->faults);
+    json->Field("complete", from->complete).End();
+  } else {
+    json->Null();
+  }
+  WriteCauses(run, json);
+  json->Field("why", run.why).Key("steps").Array();
+  for (std::size_t i = 0;
+       !run.stories.empty() && i < run.stories[0].steps.size(); ++i) {
+    const ReportStep& step = run.stories[0].steps[i];
+    json->Object().Field("at_ns", step.at_ns).Field("text", step.text);
+    json->Field("detail", step.detail).End();
+  }
+  json->End().Field("log", LogExcerptLines(run, run.log_excerpt.size()));
+  WriteObservations("details", run.details, json);
+  json->End();
 }
 
 void WriteVerdict(const RunReport& run, JsonWriter* json) {
   json->Key("verdict").Object();
-  json->Field("violation",
-              run.violations.empty() ? Slice() : Slice(run.violations[0].id));
+  json->Field("violation", run.violations.empty() ? Slice()
+                           : run.failure && !run.stories.empty()
+                               ? Slice(run.failure->id)
+                               : Slice(run.violations[0].id));
   json->Field("fingerprint", Slice(run.fingerprint));
   json->Field("expected", Slice(run.expected));
   json->Field("inconclusive", run.partly_judged);
@@ -267,86 +604,110 @@ void WriteFaults(const std::vector<ReportFault>& ledger, JsonWriter* json) {
 
 }  // namespace
 
-std::string RunText(const CheckedRun& run, const RunTextOptions& options,
-                    const Style& style) {
-  const RunReport& report = run.report;
-  std::string out = FiguresText(run, options, style);
-  if (options.ledger) {
-    absl::StrAppend(&out, "\n", LedgerText(report.faults, style), "\n");
-  }
-  absl::StrAppend(&out, CheckLines(run.checks, style));
-  for (const VerdictLine& line : report.lines) {
-    absl::StrAppend(
-        &out, CheckLine(line.sign, line.label(), line.text, line.word, style));
-  }
-  for (const std::string& halt : report.halts) {
-    absl::StrAppend(&out, "  ! halted: ", halt.substr(0, halt.find('\n')),
-                    "\n");
-  }
-  for (const auto& [bug, reached] : report.planted) {
-    if (reached == 0) continue;  // `report.lines` already warns of this
-    absl::StrAppend(&out, "  planted   ", bug, " (line reached ",
-                    CountText(reached), "x)\n");
-  }
-  if (const Finding* finding = FindingToTell(run)) {
-    absl::StrAppend(&out, "\n", StoryText(run.history, *finding, style), "\n",
-                    TimelineText(run.history, *finding, style));
-  }
-  return out;
+std::string RunSummaryText(const RunReport& report,
+                           const RunTextOptions& options, const Style& style) {
+  const bool ledger =
+      options.ledger || (options.verbose && !report.faults.empty());
+  return absl::StrCat(
+      options.verbose ? VerboseFigures(report, options, style)
+                      : ShortFigures(report, style),
+      ledger ? absl::StrCat("\n", LedgerText(report.faults, style), "\n") : "",
+      options.verbose ? VerboseChecks(report, style)
+                      : ShortChecks(report, style).Text(),
+      options.verbose ? OutageList(report) : "");
+}
+
+std::string ExplanationText(const RunReport& report,
+                            const RunTextOptions& options, const Style& style) {
+  constexpr std::size_t kShortExcerpt = 4;
+  if (!report.failure || report.stories.empty()) return "";
+  const bool verbose = options.verbose;
+  return absl::StrCat(
+      "\n", ExplanationTitle(report, style), "\n",
+      StepsText(report.stories[0], verbose, style),
+      Verbatim("Stack", report.failure->stack),
+      Labeled("Observed", ObservedText(report), style),
+      Verbatim("Log",
+               LogExcerptLines(report, verbose ? report.log_excerpt.size()
+                                               : kShortExcerpt)),
+      Labeled("Needs", NeedsText(report.causes), style),
+      RemediesText(report.causes, verbose, style),
+      verbose ? VerboseExplanation(report, style) : "",
+      SectionsText(report.sequence.sections, style),
+      verbose || !report.sequence.sections.empty() ? "\n" : "");
+}
+
+Slice VerdictWord(const RunReport& run) {
+  if (run.verdict == ReportVerdict::kFail) return "FAIL";
+  if (run.verdict == ReportVerdict::kInconclusive) return "INCONCLUSIVE";
+  if (run.stopped) return "STOPPED";
+  if (!run.failure) return "PASS";
+  return run.failure->permission.empty() ? "EXPECTED VIOLATION" : "DATA LOST";
 }
 
 std::string RunEnding(const RunReport& run, const Style& style) {
-  Color color = Color::kBad;
-  std::string word = "FAIL";
-  std::string reason;
-  if (const Violation* failing = run.failing()) {
-    reason = absl::StrCat(
-        failing->id, ": ", failing->summary,
-        run.expected.empty() ? "" : "; the scenario does not expect this");
-  } else if (run.verdict == ReportVerdict::kInconclusive) {
-    color = Color::kWarn;
-    word = "INCONCLUSIVE";
-    reason = InconclusiveText(run);
-  } else if (run.stopped) {
-    color = Color::kPlain;
-    word = "STOPPED";
-    reason = absl::StrCat(run.expected.empty() ? "no violations"
-                          : run.expected_seen  ? "shows " + run.expected
-                                              : "does not show " + run.expected,
-                          " so far");
-    // Halts are judged only at the end of a run.
-    if (!run.halts.empty()) reason = "a node has halted";
-  } else if (run.expected.empty() || run.expected_seen) {
-    color = Color::kGood;
-    word = run.expected_seen ? "EXPECTED VIOLATION" : "PASS";
-    if (run.expected_seen) {
-      const auto expected = absl::c_find_if(
-          run.violations, [&](auto& one) { return one.id == run.expected; });
-      reason = run.expected;
-      if (expected != run.violations.end()) {
-        absl::StrAppend(&reason, ": ", expected->summary);
-      }
-    } else {
-      reason = AllowedViolationsText(run);
-    }
-  } else {
-    reason = absl::StrCat(run.expected, " was expected and did not appear");
-  }
-  const std::string digest = absl::StrCat("digest ", DigestText(run.digest));
-  if (!reason.empty()) reason.insert(0, "   ");
-  const std::size_t columns = word.size() + reason.size() + 3 + digest.size();
-  const bool fits = columns <= static_cast<std::size_t>(style.width);
-  std::string out = absl::StrCat(style.Paint(color, word), reason,
-                                 fits ? "   " : "\n  ", digest, "\n");
-  if (run.verdict != ReportVerdict::kPass || !run.expected.empty() ||
-      run.stopped) {
-    absl::StrAppend(&out, "  ", run.repro, "\n");
-  }
-  return out;
+  const bool passed = run.verdict == ReportVerdict::kPass;
+  std::string out;
+  if ((!passed || run.failure || run.stopped) && !run.replay.empty())
+    out = Verbatim("Repeat", {run.replay});
+  if (run.failure && !run.failure->directory.empty())
+    out += Verbatim("Report", {run.failure->directory + "/report.html"});
+  const bool lost = run.failure && !run.failure->permission.empty();
+  const Color color = run.verdict == ReportVerdict::kFail ? Color::kBad
+                      : !passed || lost                   ? Color::kWarn
+                      : run.stopped                       ? Color::kPlain
+                                                          : Color::kGood;
+  const Slice word = VerdictWord(run);
+  std::string rest = VerdictReason(run);
+  if (!rest.empty()) rest.insert(0, "   ");
+  const std::string digest = absl::StrCat("   digest ", DigestText(run.digest));
+  const bool fits =
+      word.size() + Utf8Columns(rest) + digest.size() <= style.Columns();
+  return absl::StrCat(out, style.Paint(color, word), rest, fits ? digest : "",
+                      "\n");
 }
 
-std::string RunJson(const CheckedRun& run) {
-  const RunReport& r = run.report;
+std::string NeedsText(const ReportCauses& causes) {
+  if (causes.needed_settings.empty()) return causes.needed;
+  return absl::StrCat(causes.needed, "; ",
+                      absl::StrJoin(causes.needed_settings, "; "));
+}
+
+std::string ShrunkText(const ReportFailure::ShrunkFrom& from) {
+  return absl::StrCat("shrunk from ", Counted(from.operations, "operation"),
+                      " and ", Counted(from.faults, "fault"), ", same symptom",
+                      from.complete ? "" : "; the budget ran out");
+}
+
+std::vector<std::string> LogExcerptLines(const RunReport& report,
+                                         std::size_t count) {
+  std::vector<ReportLogLine> rarest = report.log_excerpt;
+  rarest.resize(std::min(count, rarest.size()));
+  // Lines of one moment are in the excerpt with the last one first.
+  absl::c_reverse(rarest);
+  StableSortBy(rarest, &ReportLogLine::at_ns);
+  std::vector<std::string> lines;
+  for (const ReportLogLine& line : rarest) {
+    lines.push_back(absl::StrCat(
+        MomentText(line.at_ns), "  ", line.node, "  ", line.text,
+        line.count > 1
+            ? absl::StrCat("  (and ", Counted(line.count - 1, "similar line"),
+                           ")")
+            : ""));
+  }
+  return lines;
+}
+
+void WriteKeyFigures(const RunReport& report, JsonWriter* json) {
+  json->Field("result", VerdictWord(report)).Key("lost_writes");
+  report.lost_writes ? json->Uint(*report.lost_writes) : json->Null();
+  json->Key("longest_outage").Object();
+  WriteOutage("writes", report.longest_write_outage, json);
+  WriteOutage("reads", report.longest_read_outage, json);
+  json->End();
+}
+
+std::string RunJson(const RunReport& r, const RunReport* explained) {
   std::string out;
   JsonWriter json(&out);
   json.Object().Field("format", "wringer-run-1");
@@ -362,14 +723,19 @@ std::string RunJson(const CheckedRun& run) {
   json.Field("events", r.events);
   json.Field("simulated_ns", r.boot_ns + r.end_ns);
   json.Field("passed", r.verdict == ReportVerdict::kPass);
+  json.Field("headline", r.headline);
+  WriteKeyFigures(r, &json);
   WriteVerdict(r, &json);
+  json.Key("failure");
+  if (explained == nullptr) explained = &r;
+  explained->failure ? WriteFailure(*explained, &json) : void(json.Null());
   json.Key("checks");
-  WriteResults(run.history, run.checks, &json);
+  WriteResults(r.results, &json);
   json.Key("operations").Object();
   json.Field("called", r.called).Field("ok", r.answered);
   json.Field("failed", r.failed).Field("unknown", r.unknown).End();
   json.Key("curves");
-  WriteCurves(r, run.history, &json);
+  WriteCurves(r, &json);
   WriteFaults(r.faults, &json);
   json.Key("shards").Array();
   for (const ReportShard& shard : r.shards) {
@@ -394,7 +760,7 @@ std::string RunJson(const CheckedRun& run) {
   json.Key("planted").Object();
   for (const auto& [bug, count] : r.planted) json.Field(Slice(bug), count);
   json.End();
-  json.Key("repro").String(r.repro);
+  json.Key("repro").String(r.replay);
   json.End();
   return out;
 }

@@ -1,39 +1,56 @@
-// Formats a run as text for a terminal, and as JSON for a program.
+// Formats a run for a terminal, and as JSON for a program. `run` prints
+// RunSummaryText, ExplanationText and RunEnding, in this order.
 #ifndef WR_REPORTS_RENDER_RUN_TEXT_H_
 #define WR_REPORTS_RENDER_RUN_TEXT_H_
 
 #include <string>
 #include <vector>
 
-#include "reports/check/check_result.h"
+#include "reports/history/json_writer.h"
 #include "reports/render/style.h"
 #include "reports/report/run_report.h"
 
 namespace wringer::reports {
 
-// A report, its history and the results of its checks: the input of the
-// functions below. Holds references only, so all three must outlive it.
-struct CheckedRun {
-  const RunReport& report;
-  const History& history;
-  const std::vector<CheckResult>& checks;
-};
-
 struct RunTextOptions {
-  bool ledger = false;   // list every fault
-  bool verbose = false;  // say what the design guarantees
+  bool ledger = false;    // list every fault
+  bool verbose = false;   // every check, fault and observation
+  bool real_time = true;  // false: equal runs give equal texts
 };
 
-// Returns the main part of the output: statistics, check results, and the
-// explanation of the first finding.
-std::string RunText(const CheckedRun& run, const RunTextOptions& options,
-                    const Style& style);
-// Returns the last lines: PASS, FAIL, INCONCLUSIVE or STOPPED, and the digest.
-// Adds the replay line, unless the run passed at its planned end and no
-// violation was expected.
-std::string RunEnding(const RunReport& run, const Style& style);
-// One JSON document (format wringer-run-1).
-std::string RunJson(const CheckedRun& run);
+// The picture of the run, and its checks. Unless `verbose`, the checks that
+// held share one line, and so do those that were not made.
+std::string RunSummaryText(const RunReport& report,
+                           const RunTextOptions& options, const Style& style);
+
+// The story of the failure, what it needs, and what prevents it. It begins with
+// an empty line. Empty if the report has no story.
+std::string ExplanationText(const RunReport& report,
+                            const RunTextOptions& options, const Style& style);
+
+// The command that repeats the run, unless it simply passed; the path of a
+// saved report; and last the line with the verdict.
+std::string RunEnding(const RunReport& report, const Style& style);
+
+// PASS, FAIL, EXPECTED VIOLATION, DATA LOST, INCONCLUSIVE or STOPPED.
+Slice VerdictWord(const RunReport& report);
+
+// "2 of the 5 faults, and wal.sync = \"none\""; empty without experiments.
+std::string NeedsText(const ReportCauses& causes);
+// "shrunk from 292 operations and 12 faults, with the same symptom".
+std::string ShrunkText(const ReportFailure::ShrunkFrom& from);
+// The `count` rarest lines of the log excerpt, by time.
+std::vector<std::string> LogExcerptLines(const RunReport& report,
+                                         std::size_t count);
+
+// One JSON document (format wringer-run-1). Its field "failure" describes
+// `explained`, if that is not null.
+std::string RunJson(const RunReport& report,
+                    const RunReport* explained = nullptr);
+
+// Writes the fields that all documents about a run share: "result",
+// "lost_writes" and "longest_outage".
+void WriteKeyFigures(const RunReport& report, JsonWriter* json);
 
 }  // namespace wringer::reports
 

@@ -40,22 +40,6 @@ std::string Title(const Finding& finding, const Style& style) {
                       "\n");
 }
 
-// Appends `text` to `head`. Wraps a long text instead of cutting it off,
-// because important numbers are often at its end.
-std::string Folded(const std::string& head, const std::string& text,
-                   std::size_t width) {
-  std::string out;
-  std::string before = head;
-  const std::size_t indent = Utf8Columns(head);
-  for (const std::string& line : Fold(text, width - indent)) {
-    absl::StrAppend(
-        &out, absl::StripTrailingAsciiWhitespace(absl::StrCat(before, line)),
-        "\n");
-    before = std::string(indent, ' ');
-  }
-  return out;
-}
-
 class Story {
  public:
   Story(const History& history, const Finding& finding, const Style& style)
@@ -199,6 +183,20 @@ std::string TableText(const std::vector<std::vector<std::string>>& table,
 }
 
 }  // namespace
+
+std::string Folded(const std::string& head, const std::string& text,
+                   std::size_t width) {
+  std::string out;
+  std::string before = head;
+  const std::size_t indent = Utf8Columns(head);
+  for (const std::string& line : Fold(text, width - indent)) {
+    absl::StrAppend(
+        &out, absl::StripTrailingAsciiWhitespace(absl::StrCat(before, line)),
+        "\n");
+    before = std::string(indent, ' ');
+  }
+  return out;
+}
 
 std::string SectionsText(const std::vector<ReportSection>& sections,
                          const Style& style) {

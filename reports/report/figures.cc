@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "reports/report/run_report.h"
 
 namespace wringer::reports {
 
@@ -41,6 +42,11 @@ std::string ShareText(std::uint64_t per_million) {
   return tenths % 10 == 0
              ? absl::StrCat(tenths / 10, " %")
              : absl::StrFormat("%d.%d %%", tenths / 10, tenths % 10);
+}
+
+std::string OutageText(const ReportOutage& outage) {
+  return absl::StrCat(ShortDuration(outage.length_ns()), " without ",
+                      outage.calls, ", from ", ShortDuration(outage.from_ns));
 }
 
 std::string DigestText(std::uint64_t digest) {

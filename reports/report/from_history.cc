@@ -1,6 +1,7 @@
 #include "reports/report/from_history.h"
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <set>
 #include <string>
@@ -194,6 +195,19 @@ void AddCallsOfManyKeys(const History& history, RunReport* report) {
   }
   if (report->call_texts.empty()) return;
   StableSortBy(report->operations, &ReportOperation::call_ns);
+}
+
+ReportWitness WitnessOf(const History& history, const Operation& op) {
+  ReportWitness witness{.id = op.op_id,
+                        .client = op.client,
+                        .text = ActionText(history, op),
+                        .outcome = std::string(OutcomeName(op.outcome)),
+                        .node = std::string(history.name(op.node)),
+                        .call_ns = op.call_ns};
+  if (op.return_ns != kNeverNs) witness.return_ns = op.return_ns;
+  if (op.place.present())
+    witness.term_and_index.emplace(op.place.term, op.place.index);
+  return witness;
 }
 
 bool IsRole(NodeEventKind kind) { return kind >= NodeEventKind::kLeader; }
@@ -460,6 +474,28 @@ std::vector<ReportLeader> LeadersOf(const History& history,
     AddLeaders(history, events, group, end_ns, &leaders);
   }
   return leaders;
+}
+
+void FillLoad(const History& history, RunReport* report) {
+  Buckets buckets = BucketsOf(history, report->load_to_ns, kLoadBuckets,
+                              std::numeric_limits<std::uint32_t>::max());
+  report->load_bucket_ns = buckets.length_ns;
+  report->load_buckets = std::move(buckets.list);
+  report->leaders = LeadersOf(history, report->load_to_ns);
+}
+
+ReportResults ReportResultsOf(const History& history,
+                              std::vector<CheckResult> checks) {
+  ReportResults results{.checks = std::move(checks)};
+  for (const FaultWindow& fault : history.faults())
+    results.fault_ids.push_back(fault.id);
+  for (const CheckResult& check : results.checks) {
+    for (const Finding& finding : check.findings) {
+      for (const OpIndex index : finding.ops)
+        results.operations[index] = WitnessOf(history, history.op(index));
+    }
+  }
+  return results;
 }
 
 void FillFromHistory(const History& history, RunReport* report) {

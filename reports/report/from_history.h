@@ -17,6 +17,14 @@ namespace wringer::reports {
 // `end_ns` and `clients` are set; the history is sealed.
 void FillFromHistory(const History& history, RunReport* report);
 
+// Fills load_bucket_ns, load_buckets and leaders. REQUIRES: `load_to_ns` is
+// set.
+void FillLoad(const History& history, RunReport* report);
+
+// REQUIRES: `checks` are results for `history`.
+ReportResults ReportResultsOf(const History& history,
+                              std::vector<CheckResult> checks);
+
 struct Buckets {
   std::int64_t length_ns = 0;
   std::vector<ReportBucket> list;
@@ -28,13 +36,6 @@ struct Buckets {
 Buckets BucketsOf(const History& history, std::int64_t end_ns,
                   std::size_t count, std::uint32_t last_client);
 
-struct ReportLeader {
-  std::string node;
-  std::uint32_t group = 0;  // 0: the cluster has one group
-  std::uint64_t term = 0;
-  std::int64_t from_ns = 0;
-  std::int64_t to_ns = 0;
-};
 // Returns the leaders up to `end_ns`, sorted by group and time. A node stops
 // counting as leader when it is paused, or when the leader of a later term
 // begins. Ignores the nodes of the config service.

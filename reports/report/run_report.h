@@ -1,10 +1,8 @@
 // All data that any output shows about one run, as plain data. The command that
 // ran the scenario fills it in; text, JSON and the HTML page only format it.
 //
-// RunReport has two halves. The first is cheap to compute, and every output
-// needs it: the scenario, the verdict and its reasons. Only the HTML page and
-// the Perfetto file need the second: the steps that led to a failure, and the
-// data for the charts.
+// RunReport has two halves. The first needs only the run and its verdict. The
+// second needs a rerun, and has what the nodes did and the data for the charts.
 //
 // This code does not depend on the simulator. "Place" means the index into a
 // vector of the same RunReport; -1 is "none". Times are nanoseconds of
@@ -13,8 +11,11 @@
 #define WR_REPORTS_REPORT_RUN_REPORT_H_
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "reports/check/check_result.h"
@@ -32,11 +33,20 @@ enum class LineSign : std::uint8_t { kHolds, kViolated, kWarning, kNeutral };
 // A result line that does not come from a checker, such as "settles" or
 // "latency".
 struct VerdictLine {
+  // Decides how the short output shows the line; -v shows each one in full.
+  enum Kind : std::uint8_t {
+    kPlain,       // if it holds, only its label; otherwise in full
+    kOracle,      // only its label, because the story has its text
+    kLimit,       // always in full
+    kAllowed,     // a violation that does not fail the run
+    kNotChecked,  // only its name
+    kDetail,      // not at all
+  };
   LineSign sign = LineSign::kHolds;
   std::string name;  // the property, in neutral terms: "node recovery"
   std::string text;
   std::string word;  // "LIVENESS" or "INCONCLUSIVE", for example; may be empty
-  bool of_oracle = false;
+  Kind kind = kPlain;
   // What happened: "nodes recover" or "node did not recover". May be empty.
   std::string outcome{};
 
@@ -70,6 +80,73 @@ struct Violation {
   // True if it does not fail the run: the design does not guarantee this
   // guarantee, or the scenario allows the violation.
   bool waived = false;
+};
+
+// An operation that proves a finding of a check.
+struct ReportWitness {
+  std::uint64_t id = 0;
+  std::uint32_t client = 0;
+  std::string text{};  // "put k17 = v902"
+  std::string outcome{};
+  std::string node{};
+  std::int64_t call_ns = 0;
+  std::optional<std::int64_t> return_ns{};
+  std::optional<std::pair<std::uint64_t, std::uint64_t>> term_and_index{};
+};
+
+// The results of the checkers, with the parts of the history that they refer
+// to.
+struct ReportResults {
+  std::vector<CheckResult> checks{};
+  std::map<OpIndex, ReportWitness> operations{};  // for Finding::ops
+  std::vector<std::string> fault_ids{};           // for Finding::faults
+};
+
+// A time in which clients waited for reads or for writes, and none succeeded.
+struct ReportOutage {
+  bool reads = false;
+  std::string calls{};  // "writes", "reads in group 2"
+  std::int64_t from_ns = 0;
+  std::int64_t to_ns = 0;
+  // False if it is only the longest of the usual waits; see Service::patience.
+  bool unusual = true;
+
+  std::int64_t length_ns() const { return to_ns - from_ns; }
+};
+
+struct ReportLeader {
+  std::string node;
+  std::uint32_t group = 0;  // 0: the cluster has one group
+  std::uint64_t term = 0;
+  std::int64_t from_ns = 0;
+  std::int64_t to_ns = 0;
+};
+
+// The violation that all outputs are about, or the absence of an expected one.
+struct ReportFailure {
+  struct ShrunkFrom {
+    std::string seed;
+    std::uint64_t operations = 0;
+    std::uint64_t faults = 0;
+    bool complete = false;  // false: the budget ran out
+  };
+
+  std::string id{};    // "safety/lost-ack"
+  std::string name{};  // "lost-ack-7f3a9c"
+  std::vector<std::pair<std::string, std::variant<std::string, std::uint64_t>>>
+      signature{};
+  std::string guarantee{};  // "an acknowledged write persists until ..."
+  std::string summary{};    // as in Violation
+  // Equal, unless it is an outage or a window of a limit.
+  std::int64_t from_ns = 0;
+  std::int64_t to_ns = 0;
+  std::string node{};                // may be empty
+  std::vector<std::string> stack{};  // of a crash, the innermost frame first
+  // Set for a loss that the scenario does not expect, and that does not fail
+  // the run: "expect.lost_acks = 5 permits this".
+  std::string permission{};
+  std::optional<ShrunkFrom> shrunk_from{};
+  std::string directory{};  // where it is saved; may be empty
 };
 
 // An operation of a client. Keep it small, because a run has hundreds of
@@ -172,10 +249,9 @@ struct ReportFault {
   std::string effect;  // counted by the simulator: "214 messages stopped"
   std::string masked;  // why the fault, or a part of it, hit nothing
 
-  // Only for the HTML page:
-  std::string title{};  // "n2 loses power"
-  std::string past{};   // "n2 lost power": to name it as a cause
-  std::vector<std::int32_t> nodes{};
+  std::string title{};                // "n2 loses power"
+  std::string past{};                 // "n2 lost power": to name it as a cause
+  std::vector<std::int32_t> nodes{};  // only if RunReport::nodes is set
   std::string outcome{};  // the effect in words, or why there was none
   Need need = kNotTested;
 
@@ -206,6 +282,11 @@ struct ReportStep {
     kSubject,  // the write that the story is about
     kWrong,    // the step that shows the error
   };
+  enum Source : std::uint8_t {
+    kOutline,     // an operation, a fault, a new leader, or a broken rule
+    kInside,      // what a node did with the data of the story
+    kBackground,  // what else a node did or logged at that time
+  };
   std::int64_t at_ns = 0;
   std::string text{};
   std::string detail{};
@@ -214,12 +295,17 @@ struct ReportStep {
   std::int32_t role = kNoPlace;
   Weight weight = kPlain;
   bool reaction = false;  // a fault that an event of the same moment triggered
+  Source source = kOutline;
+  // Two short columns for a terminal: "client 4  put k0 = v1" and "acknowledged
+  // by n1". If `action` is empty, the terminal shows `text`.
+  std::string action{};
+  std::string result{};
 };
 
 struct ReportStory {
   std::string title;  // "What happened to k2"
   std::string kind;   // "lost-ack"
-  std::string rule;   // the rule broken, a sentence
+  std::string rule;   // "Violated property: ..."
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
   std::int32_t subject = kNoPlace;  // the write that the story is about
@@ -229,6 +315,7 @@ struct ReportStory {
   TxnPicture picture{};  // of an anomaly of transactions
   // Faults of that time that are not known to be causes; may be empty.
   std::string other_faults{};
+  std::vector<std::string> proof{};  // the checker's sentences, without `rule`
 };
 
 struct ReportCheck {
@@ -270,8 +357,13 @@ struct ReportObservation {
 };
 
 // What more runs, with fewer faults and other settings, have shown.
+// ReportFault::need has the result for each fault.
 struct ReportCauses {
-  std::string needed{};  // "Needed fault: n2 loses power at 1.000 s."
+  std::uint64_t reruns = 0;
+  bool budget_ended = false;
+  // "2 of the 5 faults", "no fault"; empty if no experiments were made.
+  std::string needed{};
+  std::vector<std::string> needed_settings{};  // `wal.sync = "none"`
   std::string method{};  // which runs show that; may be empty
   std::vector<ReportRemedy> remedies{};
   std::vector<ReportObservation> observations{};
@@ -319,16 +411,20 @@ struct ReportLogLine {
   std::string text{};
   Kind kind = kOutput;
   bool is_problem = false;  // it looks like a warning or an error
-  bool is_new = false;      // no similar run that passed has such a line
+  bool is_new = false;  // no node printed such a line before the first fault
+  std::uint64_t count = 1;  // in an excerpt: the lines of this node like it
 };
 
+inline constexpr std::size_t kLoadBuckets = 240;
+
 struct RunReport {
-  // ==== For every output ====
+  // ==== From the run and its verdict ====
 
   // ---- what ran ----
   std::string version;
   std::string commit;
   std::string compiler;
+  std::string program;   // "wringer", without a directory
   std::string path;      // path of the scenario file
   std::string scenario;  // name of the scenario; may be empty
   std::string about;     // first paragraph of the scenario
@@ -342,12 +438,23 @@ struct RunReport {
   // Duration of the boot and of the preload, which writes the initial data. All
   // other times count from the end of the preload.
   std::int64_t boot_ns = 0;
+  std::int64_t load_to_ns = 0;  // clients were active until here
   std::int64_t end_ns = 0;
   std::int64_t real_ns = 0;  // 0: not shown, because it differs from run to run
   std::uint64_t called = 0;  // operations
   std::uint64_t answered = 0;
   std::uint64_t failed = 0;
   std::uint64_t unknown = 0;
+  std::uint32_t clients = 0;  // workload clients are 1 to `clients`
+  // The load in kLoadBuckets intervals.
+  std::int64_t load_bucket_ns = 0;
+  std::vector<ReportBucket> load_buckets;
+  std::vector<ReportLeader> leaders;  // of the load; by group, then by time
+  // Unset if the load has no such calls.
+  std::optional<ReportOutage> longest_write_outage;
+  std::optional<ReportOutage> longest_read_outage;
+  // The longest unusual ones, by time. Two of one kind never overlap.
+  std::vector<ReportOutage> outages;
   std::vector<ReportFault> faults;
   // Sorted by time, then by key. Empty if the run had only one shard.
   std::vector<ReportShard> shards;
@@ -380,6 +487,14 @@ struct RunReport {
   std::string fingerprint;  // identifies the kind of failure
   // Violations that fail the run come first, waived violations last.
   std::vector<Violation> violations;
+  std::optional<ReportFailure> failure;
+  // One line about `failure`, or else about the run, without a final period.
+  std::string headline;
+  std::string undecided;  // why the run is inconclusive; empty if it is not
+  // Unset if the run did not count the lost writes.
+  std::optional<std::uint64_t> lost_writes;
+  std::uint64_t acknowledged_writes = 0;  // set with `lost_writes`
+  ReportResults results;
   std::vector<VerdictLine> lines;
   std::vector<ReportRule> rules;
   std::vector<ReportExpectation> expectations;
@@ -388,18 +503,22 @@ struct RunReport {
   // If the cluster did not recover: why its design does not have to recover
   // from these faults. Empty if it recovered, or should have.
   std::string stuck_because;
-  std::string repro;  // the command that repeats the run
+  std::string replay;  // the command that repeats the run
 
-  // ==== Only for the HTML page ====
-
-  // ---- the first screen ----
-  std::string head;  // the finding as a sentence
-  std::string what;  // what a client saw
-  std::string why;   // the cause; may be empty
-
-  // ---- what led to the verdict ----
+  // ---- what led to the failure; a rerun adds to it ----
+  std::string what;  // what a client saw; it does not repeat the headline
+  std::string why;   // what was observed of the cause; may be empty
   std::vector<ReportStory> stories;  // the most important one first
   ReportCauses causes;
+  // The rarest lines since the first needed fault, the rarest first.
+  std::vector<ReportLogLine> log_excerpt;
+  ReportSequence sequence;  // if it has rows, it replaces the charts
+
+  // ==== Only in a complete report ====
+
+  // What the nodes did, in more detail than a story has.
+  std::vector<ReportObservation> details;
+  std::vector<std::string> environment;  // "Host: ...", "Program: ..."
   std::vector<ReportEvidence> evidence;
   std::string limits;  // what the run does not show
   std::vector<ReportCheck> checks;
@@ -408,14 +527,10 @@ struct RunReport {
   std::vector<ReportLogLine> log;  // by time
   std::uint64_t log_lines_left_out = 0;
   std::vector<ReportSetting> settings;
-  std::string text;           // the report as a terminal shows it
   std::string scenario_text;  // a file that repeats the run; may be empty
 
-  // ---- data for the charts ----
-  ReportSequence sequence;      // if it has rows, it replaces the charts
-  std::int64_t load_to_ns = 0;  // clients were active until here
+  // ---- data for the charts; stories refer to it, and bring it along ----
   std::vector<std::string> nodes;
-  std::uint32_t clients = 0;  // workload clients are 1 to `clients`
   std::vector<std::string> keys;
   std::vector<ReportOperation> operations;  // sorted by call time
   std::vector<ReportCallText> call_texts;

@@ -17,8 +17,6 @@ namespace {
 
 constexpr std::size_t kLeadersTold = 3;
 
-constexpr char kViolatedProperty[] = "Violated property: ";
-
 std::string Seen(const Operation& op) {
   return op.found || op.observed_tag == kInitialTag
              ? VersionText(op.observed_tag)
@@ -35,6 +33,11 @@ std::string Who(const Operation& op, std::uint32_t clients) {
   if (op.call_ns < 0) return "The preload";
   if (op.client == 0 || op.client > clients) return "The final check";
   return absl::StrCat("Client ", op.client);
+}
+
+std::string ShortWho(const Operation& op, std::uint32_t clients) {
+  if (op.call_ns < 0) return "preload";
+  return op.client == 0 || op.client > clients ? "final check" : ClientText(op);
 }
 
 // "Client 1 writes k2 = v197."
@@ -117,12 +120,10 @@ class Describer {
     story_.kind = finding_.kind;
     story_.picture = finding_.picture;
     story_.wrong_word = WrongWord(finding_.kind);
-    for (const std::string& sentence : finding_.explanation) {
-      if (absl::StartsWith(sentence, kViolatedProperty)) {
-        story_.rule = sentence.substr(sizeof(kViolatedProperty) - 1);
-        story_.rule[0] =
-            absl::ascii_toupper(static_cast<unsigned char>(story_.rule[0]));
-      }
+    story_.proof = finding_.explanation;
+    if (!story_.proof.empty()) {
+      story_.rule = story_.proof.back();
+      story_.proof.pop_back();
     }
     Operations();
     Calls();
@@ -161,6 +162,9 @@ class Describer {
       step.text = Sentence(history_, op, report_.clients);
       step.detail = Answer(history_, op);
       step.operation = PlaceOfOperation(report_, op.op_id);
+      step.action = absl::StrCat(ShortWho(op, report_.clients), ": ",
+                                 ActionText(history_, op));
+      step.result = OutcomeText(history_, op);
       if (i == finding_.victim_op) step.weight = ReportStep::kSubject;
       if (i == finding_.proof_op) {
         step.weight = ReportStep::kWrong;
@@ -169,6 +173,8 @@ class Describer {
         } else if (ReadsOlderVersion(history_, finding_)) {
           story_.wrong_word = "stale value";
           absl::StrAppend(&step.text, op.found ? ", a stale value" : "");
+          absl::StrAppend(&step.result, ": misses ",
+                          VersionText(history_.op(finding_.victim_op).op_id));
           step.detail += PlacesText(op, history_.op(finding_.victim_op));
         }
       }
@@ -315,7 +321,8 @@ std::vector<ReportStep> LeaderSteps(const RunReport& report,
     if (role.term != 0) absl::StrAppend(&text, ", term ", role.term);
     steps.push_back({.at_ns = role.from_ns,
                      .text = text + ".",
-                     .role = static_cast<std::int32_t>(i)});
+                     .role = static_cast<std::int32_t>(i),
+                     .action = text});
   }
   StableSortBy(steps, &ReportStep::at_ns);
   if (steps.size() > kLeadersTold) {

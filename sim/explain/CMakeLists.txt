@@ -2,11 +2,17 @@ add_compile_options(${WR_RARE_FLAGS})
 
 wringer_library(
   sim_explain
-  SOURCES causes.cc experiments.cc explainer.cc failure.cc incident.cc liveness_messages.cc
-          oracle_words.cc remarks.cc run_and_judge.cc service_level_words.cc slow_periods.cc
-          story_question.cc verdict_words.cc
-  HEADERS judged_run.h
-  DEPS engine_base reports_report reports_stats sim_campaign sim_verdict
+  SOURCES explainer.cc liveness_messages.cc oracle_words.cc outages.cc remarks.cc
+          service_level_words.cc story_question.cc verdict_words.cc
+  DEPS engine_base reports_report reports_stats sim_triage sim_verdict
   PRIVATE_DEPS sim_system absl::strings)
 
 add_subdirectory(report)
+
+# Saves failures, so it needs files and processes.
+if(NOT WASI)
+  wringer_library(
+    sim_finding
+    SOURCES divergence_report.cc finding.cc shrink_failure.cc shrink_text.cc
+    DEPS sim_report sim_triage)
+endif()

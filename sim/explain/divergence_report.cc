@@ -3,76 +3,86 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "sim/cli/terminal.h"
+#include "engine/base/status_macros.h"
+#include "reports/history/json_writer.h"
+#include "sim/explain/report/print_run.h"
+#include "sim/explain/report/program.h"
 #include "sim/harness/system/runs_on_host.h"
+#include "sim/triage/capsule.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
+
+constexpr char kUsualCauses[] =
+    "Look at the code that ran just before. The usual causes:\n"
+    "  a global or static variable, which keeps its value from the last run\n"
+    "  the real clock, rand() or std::random_device, instead of the node's "
+    "clock and random numbers\n"
+    "  an order that depends on addresses: pointers as keys, Abseil's hash "
+    "maps\n"
+    "  uninitialized memory, threads, or real files and sockets\n";
 
 constexpr std::uint64_t kEventsShown = 6;
 
-bool Record(const sim::Scenario& scenario, std::uint64_t seed,
-            sim::WindowRecorder* recorder) {
-  sim::RunOptions options;
+bool Record(const Scenario& scenario, std::uint64_t seed,
+            WindowRecorder* recorder) {
+  RunOptions options;
   options.seed = seed;
   options.observers.push_back(recorder);
-  return sim::Run(scenario, options).ok();
+  return Run(scenario, options).ok();
 }
 
-std::string WindowText(sim::EventWindow window) {
-  return absl::StrCat("equal up to event ", sim::CountText(window.after),
-                      ", different by event ", sim::CountText(window.last));
+std::string WindowText(EventWindow window) {
+  return absl::StrCat("equal up to event ", CountText(window.after),
+                      ", different by event ", CountText(window.last));
 }
 
-}  // namespace
-
-sim::DigestTrail TrailOf(const sim::RunResult& result) {
+DigestTrail TrailOfRun(const RunResult& result) {
   return {result.digest_marks, result.events, result.digest};
 }
 
-std::string CallDivergenceReport(const sim::Scenario& scenario,
-                                 std::uint64_t seed) {
-  const sim::RunsOnHost* const host = sim::HostSystemOf(scenario);
+std::string CallDivergenceReport(const Scenario& scenario, std::uint64_t seed) {
+  const RunsOnHost* const host = HostSystemOf(scenario);
   if (host == nullptr) return "";
-  sim::RunOptions options;
+  RunOptions options;
   options.seed = seed;
   host->RecordCalls(&options);
-  const auto first = sim::Run(scenario, options);
-  const auto second = sim::Run(scenario, options);
+  const auto first = Run(scenario, options);
+  const auto second = Run(scenario, options);
   if (!first.ok() || !second.ok()) return "";
   const std::string difference = host->CompareCalls(*first, *second).difference;
   return difference.empty() ? "  Two more runs made identical syscalls.\n"
                             : difference;
 }
 
-std::string DivergenceReport(const sim::Scenario& scenario, std::uint64_t seed,
-                             sim::EventWindow window) {
-  if (sim::HostSystemOf(scenario) != nullptr) {
+std::string DivergenceReport(const Scenario& scenario, std::uint64_t seed,
+                             EventWindow window) {
+  if (HostSystemOf(scenario) != nullptr) {
     return CallDivergenceReport(scenario, seed);
   }
-  sim::WindowRecorder left(window);
-  sim::WindowRecorder right(window);
+  WindowRecorder left(window);
+  WindowRecorder right(window);
   const std::string where = absl::StrCat("  ", WindowText(window), "\n");
   if (!Record(scenario, seed, &left) || !Record(scenario, seed, &right)) {
     return where;
   }
-  return absl::StrCat(where,
-                      sim::DivergenceText(sim::CompareWindows(left, right)));
+  return absl::StrCat(where, DivergenceText(CompareWindows(left, right)));
 }
 
-std::string CapsuleDivergenceReport(const sim::Scenario& capsule,
-                                    std::uint64_t seed,
-                                    sim::EventWindow window) {
-  sim::EventWindow shown;
+// A capsule stores no events, only digests at some points. So this shows the
+// last point at which both runs agree, and the next events of this build.
+std::string CapsuleDivergenceReport(const Scenario& capsule, std::uint64_t seed,
+                                    EventWindow window) {
+  EventWindow shown;
   shown.after = window.after == 0 ? 0 : window.after - 1;
   shown.last = std::min(window.last, window.after + kEventsShown);
-  sim::WindowRecorder recorder(shown);
+  WindowRecorder recorder(shown);
   std::string out = absl::StrCat("  ", WindowText(window), "\n");
   if (!Record(capsule, seed, &recorder)) return out;
-  for (const sim::EventRecord& event : recorder.events()) {
+  for (const EventRecord& event : recorder.events()) {
     const bool agreed = event.number <= window.after;
     absl::StrAppend(&out, agreed ? "  last match   " : "  this build   ",
-                    sim::EventText(event), "\n");
+                    EventText(event), "\n");
   }
   if (recorder.events().empty()) {
     absl::StrAppend(&out, "  this build's run had ended by then\n");
@@ -80,4 +90,123 @@ std::string CapsuleDivergenceReport(const sim::Scenario& capsule,
   return out;
 }
 
-}  // namespace wringer::cli
+}  // namespace
+
+std::string NondeterminismText(const Scenario& scenario, std::uint64_t seed) {
+  return "NOT DETERMINISTIC: a second run was different; see `replay "
+         "--twice`.\n" +
+         CallDivergenceReport(scenario, seed);
+}
+
+absl::StatusOr<std::string> DifferenceFromCapsule(const FinishedRun& run,
+                                                  bool other_host) {
+  const Scenario& scenario = run.scenario;
+  const std::uint64_t seed = run.result.seed;
+  WR_ASSIGN_OR_RETURN(const DigestTrail trail, sim::TrailOf(*scenario.capsule));
+  const auto window = FirstDifference(trail, run.result, !run.whole());
+  if (!window) return "";
+  // If files have changed, the first different event explains nothing.
+  std::string text =
+      other_host ? "" : CapsuleDivergenceReport(scenario, seed, *window);
+  // A second run tells whether this build is nondeterministic, or only another
+  // one.
+  const auto again = RunOnce(scenario, seed);
+  const auto own = again.ok() ? FirstDifference(TrailOfRun(again->result),
+                                                run.result, !run.whole())
+                              : std::nullopt;
+  if (own)
+    return absl::StrCat(text, "  Two runs of this build differ as well:\n",
+                        DivergenceReport(scenario, seed, *own));
+  if (other_host)
+    return text +
+           "  The run is deterministic here, so see the warnings above for the "
+           "cause.\n";
+  if (HostSystemOf(scenario) != nullptr &&
+      scenario.capsule->build == BuildLine()) {
+    return text +
+           "  Two runs here agree, and no file that the capsule lists has "
+           "changed.\n  The times or modes of files may differ; a bundle keeps "
+           "them.\n";
+  }
+  return absl::StrCat(text,
+                      "  Two runs of this build agree, so the capsule is from "
+                      "a different build:\n  ",
+                      scenario.capsule->build, "\n");
+}
+
+absl::StatusOr<TwoRuns> RunTwice(const Scenario& scenario, RunOptions options) {
+  const RunsOnHost* const host = HostSystemOf(scenario);
+  if (host != nullptr) host->RecordCalls(&options);
+  TwoRuns both;
+  for (RunResult& result : both.runs) {
+    WR_ASSIGN_OR_RETURN(FinishedRun run, RunOnce(scenario, options));
+    result = std::move(run.result);
+    both.compared = result.end != RunEnd::kWallLimit;
+    if (!both.compared) return both;
+  }
+  both.window =
+      FirstDifference(TrailOfRun(both.runs[0]), TrailOfRun(both.runs[1]));
+  if (host != nullptr)
+    both.calls = host->CompareCalls(both.runs[0], both.runs[1]);
+  return both;
+}
+
+std::string TwoRunsJson(const std::string& path, std::uint64_t seed,
+                        const TwoRuns& both) {
+  std::string out;
+  reports::JsonWriter json(&out);
+  json.Object().Field("format", "wringer-verify-1");
+  json.Field("scenario", path).Field("seed", SeedText(seed));
+  json.Field("passed", both.code() == kHeld);
+  json.Field("inconclusive", both.code() == kInconclusive);
+  json.Key("digests").Array();
+  for (const RunResult& run : both.runs) {
+    if (both.compared) json.Hex(run.digest);
+  }
+  json.End().Field("events", both.compared ? both.runs[0].events : 0);
+  json.Key("differ_between_events").Array();
+  if (both.window) json.Uint(both.window->after).Uint(both.window->last);
+  json.End();
+  if (both.calls) {
+    json.Field("system_calls", both.calls->calls);
+    json.Key("digest_of_calls").Hex(both.calls->digest);
+    json.Field("first_differing_call", both.calls->difference);
+  }
+  json.End();
+  return out + "\n";
+}
+
+std::string TwoRunsText(const Scenario& scenario, std::uint64_t seed,
+                        const TwoRuns& both) {
+  const auto& [first, second] = both.runs;
+  if (!both.compared) {
+    return absl::StrCat("INCONCLUSIVE   a run was stopped after ",
+                        DurationText(scenario.run.limits.wall),
+                        " of real time (run.limits.wall)\n");
+  }
+  if (both.calls_differ()) {
+    return "FAIL   not deterministic\n" + both.calls->difference;
+  }
+  if (!both.window && both.cut_short()) {
+    return absl::StrCat(
+        "INCONCLUSIVE   the runs are identical, but both were stopped after ",
+        CountText(first.events), " events (run.limits.events)\n");
+  }
+  if (!both.window) {
+    return absl::StrCat(
+        "PASS   two runs of ", CountText(first.events), " events, same digest ",
+        reports::DigestText(first.digest),
+        both.calls ? absl::StrCat("; all ", CountText(both.calls->calls),
+                                  " syscalls are identical, digest ",
+                                  reports::DigestText(both.calls->digest))
+                   : "",
+        "\n");
+  }
+  return absl::StrCat("FAIL   not deterministic: digests ",
+                      reports::DigestText(first.digest), " and ",
+                      reports::DigestText(second.digest), "\n",
+                      DivergenceReport(scenario, seed, *both.window),
+                      TraitsOf(scenario).transparent ? "" : kUsualCauses);
+}
+
+}  // namespace wringer::sim

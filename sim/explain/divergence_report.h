@@ -1,38 +1,59 @@
-// Reports the first event that differs between two runs that should be equal:
-// its number, simulated time, node and kind, and the last equal event.
+// Compares runs that should be equal, and reports the first event in which they
+// differ: its number, simulated time, node and kind.
 #ifndef WR_SIM_EXPLAIN_DIVERGENCE_REPORT_H_
 #define WR_SIM_EXPLAIN_DIVERGENCE_REPORT_H_
 
-#include <cstdint>
+#include <array>
+#include <optional>
 #include <string>
 
-#include "sim/harness/run.h"
-#include "sim/scenario/scenario.h"
+#include "absl/status/statusor.h"
+#include "sim/harness/system/runs_on_host.h"
+#include "sim/triage/rerun.h"
+#include "sim/verdict/exit_code.h"
 #include "sim/world/core/divergence.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
-sim::DigestTrail TrailOf(const sim::RunResult& result);
+// Lines for a run whose repetition had another digest. If the nodes are
+// programs, makes two more runs to find the first syscall that differs.
+std::string NondeterminismText(const Scenario& scenario, std::uint64_t seed);
 
-// Reports on two runs of this build that differ within `window`. Repeats both
-// runs to find the first event that differs.
-std::string DivergenceReport(const sim::Scenario& scenario, std::uint64_t seed,
-                             sim::EventWindow window);
+// Empty if the run equals that of its capsule, as far as it went. Otherwise
+// lines that say where they differ and why, for which it makes more runs.
+// `other_host`: files or the machine are known to have changed. Returns
+// kInvalidArgument if the checkpoints are malformed. REQUIRES: the capsule has
+// a digest.
+absl::StatusOr<std::string> DifferenceFromCapsule(const FinishedRun& run,
+                                                  bool other_host);
 
-// Reports on a run of this build that differs within `window` from the run in a
-// capsule. A capsule stores no events, only digests at some points. So the
-// report shows the last point at which both runs agree, and the next events of
-// this build.
-std::string CapsuleDivergenceReport(const sim::Scenario& capsule,
-                                    std::uint64_t seed,
-                                    sim::EventWindow window);
+// Two runs, and the events where they begin to differ.
+struct TwoRuns {
+  std::array<RunResult, 2> runs;
+  // False if the time limit stopped a run, so that the runs were not compared.
+  bool compared = true;
+  std::optional<EventWindow> window;
+  std::optional<CallComparison> calls;  // if the nodes are programs
 
-// For a system that runs on this machine (sim/harness/system/runs_on_host.h):
-// makes two more runs, and shows the first syscall in which they differ.
-// Returns "" for other systems.
-std::string CallDivergenceReport(const sim::Scenario& scenario,
-                                 std::uint64_t seed);
+  bool calls_differ() const { return calls && !calls->difference.empty(); }
+  // Equal runs prove little if a limit stopped them early.
+  bool cut_short() const {
+    return !compared || runs[0].end == RunEnd::kEventLimit;
+  }
+  ExitCode code() const {
+    if (window || calls_differ()) return kNotDeterministic;
+    return cut_short() ? kInconclusive : kHeld;
+  }
+};
 
-}  // namespace wringer::cli
+// Compares every event, and every syscall of programs. Fails like Run.
+absl::StatusOr<TwoRuns> RunTwice(const Scenario& scenario, RunOptions options);
+std::string TwoRunsText(const Scenario& scenario, std::uint64_t seed,
+                        const TwoRuns& both);
+// Format wringer-verify-1.
+std::string TwoRunsJson(const std::string& path, std::uint64_t seed,
+                        const TwoRuns& both);
+
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_DIVERGENCE_REPORT_H_

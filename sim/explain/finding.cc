@@ -1,231 +1,253 @@
 #include "sim/explain/finding.h"
 
 #include <filesystem>
-#include <set>
+#include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/jsonl.h"
+#include "reports/render/bug_report.h"
 #include "reports/render/html.h"
-#include "reports/render/story.h"
-#include "sim/triage/capsule.h"
-#include "sim/campaign/results_dir.h"
+#include "reports/render/run_text.h"
 #include "sim/explain/divergence_report.h"
-#include "sim/cli/load.h"
-#include "sim/cli/terminal.h"
-#include "sim/explain/failure.h"
-#include "sim/explain/report/bug_report.h"
-#include "sim/explain/report/cause_words.h"
 #include "sim/explain/report/print_run.h"
+#include "sim/explain/report/program.h"
 #include "sim/explain/report/run_report_of.h"
 #include "sim/harness/system/runs_on_host.h"
-#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "sim/verdict/judge.h"
+#include "sim/triage/capsule.h"
+#include "sim/triage/files.h"
+#include "sim/triage/shrink/shrinker.h"
+#include "sim/triage/signature.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
-namespace fs = std::filesystem;
-
-constexpr char kCapsule[] = "capsule.toml";
-constexpr Nanos kTraceBefore = 500 * kMillisecond;
-constexpr Nanos kTraceAfter = 20 * kMillisecond;
-constexpr std::size_t kMaxTraceBytes = 4 << 20;
-
-// Collects the trace lines of a time window. If they exceed kMaxTraceBytes, a
-// last line says how many were dropped.
-class TraceText {
+// Collects the trace around the moments of a violation: its beginning and its
+// end, and for a lost write the acknowledgement and the crash.
+class TraceExcerpt {
  public:
-  TraceText(Nanos from, Nanos to) : from_(from), to_(to) {}
-  void Add(const sim::TraceLine& line) {
-    if (line.at < from_ || line.at > to_) return;
-    if (text_.size() > kMaxTraceBytes) {
-      ++cut_;
+  explicit TraceExcerpt(const JudgedRun& run)
+      : has_load_(run.result.load_began > 0) {
+    const Violation* const violation = run.verdict.principal();
+    if (violation == nullptr) {
+      moments_[run.result.load_ended];
       return;
     }
-    absl::StrAppend(&text_, sim::TraceText(line), "\n");
+    moments_[violation->time.from_ns];
+    moments_[violation->time.to_ns];
+    const reports::Finding* const anomaly = violation->anomaly();
+    if (anomaly != nullptr && anomaly->victim_op != reports::kNoOp) {
+      const Nanos returned =
+          run.result.history.op(anomaly->victim_op).return_ns;
+      if (returned < violation->time.to_ns) moments_[returned];
+    }
+    if (const LostValue* const lost = violation->lost_value())
+      moments_[lost->at];
   }
-  std::string Take() {
-    if (cut_ > 0) absl::StrAppend(&text_, "(", cut_, " more lines omitted)\n");
-    return std::move(text_);
+
+  void Add(const TraceLine& line) {
+    constexpr Nanos kBefore = 500 * kMillisecond;
+    constexpr Nanos kAfter = 20 * kMillisecond;
+    constexpr std::size_t kMaxBytes = 1 << 20;  // for each moment
+    // The preload matters only if the run ended in it.
+    if (line.in_preload && has_load_) return;
+    const auto moment = moments_.lower_bound(line.at - kAfter);
+    if (moment == moments_.end() || line.at < moment->first - kBefore) return;
+    // The lines nearest to the moment are kept.
+    Part& part = moment->second;
+    part.lines.push_back(TraceText(line));
+    for (part.bytes += part.lines.back().size(); part.bytes > kMaxBytes;
+         ++part.omitted) {
+      part.bytes -= part.lines.front().size();
+      part.lines.pop_front();
+    }
+  }
+
+  std::string Text() const {
+    std::string text;
+    for (const auto& [at, part] : moments_) {
+      if (!text.empty() && !part.lines.empty()) text += "...\n";
+      if (part.omitted > 0)
+        absl::StrAppend(&text, "(", part.omitted, " lines omitted)\n");
+      for (const std::string& line : part.lines)
+        absl::StrAppend(&text, line, "\n");
+    }
+    return text;
   }
 
  private:
-  const Nanos from_;
-  const Nanos to_;
-  std::string text_;
-  std::size_t cut_ = 0;
+  struct Part {
+    std::deque<std::string> lines;
+    std::size_t bytes = 0;
+    std::size_t omitted = 0;
+  };
+  const bool has_load_;
+  std::map<Nanos, Part> moments_;
 };
 
-std::string ReadmeText(const sim::Scenario& capsule,
-                       const sim::RunResult& result,
-                       const sim::Verdict& verdict, const SavedFinding& saved) {
-  const sim::CapsuleSpec& spec = *capsule.capsule;
-  std::string out = absl::StrCat(
-      spec.violation, ": ", spec.summary, "\n\n", "scenario  ", capsule.name,
-      "\nseed      ", sim::SeedText(result.seed), "\nbuild     ", spec.build,
-      "\ndigest    ", sim::DigestText(result.digest), "\n\n");
-  if (const auto* finding = FindingOf(verdict, FailureOf(verdict))) {
-    absl::StrAppend(
-        &out,
-        reports::StoryText(result.history, *finding,
-                           {.color = false, .ascii = true, .width = 80}),
-        "\n");
-  }
-  absl::StrAppend(&out,
-                  sim::CausesText(saved.causes, saved.why,
-                                  {.color = false, .ascii = true, .width = 80}),
-                  "\n");
-  for (const char* command : {"replay", "explain", "shrink"}) {
-    absl::StrAppend(&out, sim::ProgramName(), " ", command, " ",
-                    ShellQuoted(saved.capsule), "\n");
-  }
-  return out;
+std::string PathIn(const FindingPlace& place, Slice file) {
+  return absl::StrCat(place.directory, "/", file);
 }
 
-// The directories below `results`/findings that have a capsule.
-std::set<fs::path> FindingsIn(const fs::path& results) {
-  std::set<fs::path> folders;
-  std::error_code error;
-  for (fs::directory_iterator it(results / "findings", error), end;
-       !error && it != end; it.increment(error)) {
-    std::error_code ignored;
-    if (fs::exists(it->path() / kCapsule, ignored)) folders.insert(it->path());
-  }
-  return folders;
+// Returns the capsule. `about` has the origin.
+absl::StatusOr<Scenario> WriteCapsule(const FinishedRun& run, CapsuleSpec about,
+                                      const FindingPlace& place) {
+  about.build = BuildLine();
+  about.summary = BriefReportOf({run.scenario, run.result, run.verdict,
+                                 place.subject, place.replay})
+                      .headline;
+  Scenario capsule = MakeCapsule(run.judged(), std::move(about));
+  WR_RETURN_IF_ERROR(
+      WriteFile(PathIn(place, kCapsuleFile), DumpScenario(capsule)));
+  return capsule;
 }
 
-std::string FindingNames(const std::set<fs::path>& findings) {
-  std::vector<std::string> names;
-  for (const fs::path& one : findings) names.push_back(one.filename().string());
-  return absl::StrJoin(names, ", ");
+// Repeats the run from its capsule, to record the trace and what the report
+// shows.
+absl::StatusOr<SavedFinding> WriteReports(const FinishedRun& run,
+                                          const Scenario& capsule,
+                                          const Causes* causes,
+                                          const FindingPlace& place) {
+  const PrintedRun printed{capsule,       run.result,     run.verdict,
+                           place.subject, place.replay,   run.real_ns,
+                           causes,        place.directory};
+  Reporter reporter(printed);
+  TraceExcerpt trace(run.judged());
+  RunOptions options;
+  if (const RunsOnHost* host = HostSystemOf(capsule))
+    host->KeepNodesIn(PathIn(place, "nodes"), &options);
+  options.run_observers = reporter.run_observers();
+  options.trace_sink = [&](const TraceLine& line) {
+    trace.Add(line);
+    reporter.OnTrace(line);
+  };
+  WR_ASSIGN_OR_RETURN(const bool same, Repeat(printed.judged(), options));
+  SavedFinding saved{reporter.Finish(same)};
+  if (!same) saved.divergence = NondeterminismText(capsule, run.result.seed);
+  const std::pair<Slice, std::string> files[] = {
+      {"history.jsonl", reports::WriteJsonl(run.result.history)},
+      {"trace.txt", trace.Text()},
+      {"report.html", reports::RunPage(saved.report)},
+      {"report.json", reports::RunJson(saved.report) + "\n"},
+      {"bug-report.md", reports::BugReportMarkdown(saved.report)}};
+  for (const auto& [name, text] : files)
+    WR_RETURN_IF_ERROR(WriteFile(PathIn(place, name), text));
+  return saved;
+}
+
+// Nullopt if nothing could be removed within the budget.
+std::optional<ShrinkResult> Shrink(const FinishedRun& run,
+                                   TrialRunner* reruns) {
+  const TargetFailure& target = reruns->target();
+  std::vector<Scenario> starts = StartsOf(run.scenario, run.result, target);
+  // The budget may end before the list is shorter, and Load reads only 4 MiB.
+  constexpr std::size_t kMaxListedBytes = 3 << 20;
+  if (starts.size() > 1 && DumpScenario(starts[0]).size() > kMaxListedBytes)
+    starts.erase(starts.begin());
+  // The same run needs no rerun. Listed operations may make a difference.
+  if (starts[0].workload.script == run.scenario.workload.script) {
+    reruns->Remember(starts[0], TrialOf(run.judged(), target));
+  }
+  ShrinkResult shrunk =
+      Shrinker(reruns, ShrinkOptionsFor(target), {}).RunFirst(starts);
+  if (!shrunk.reproduced || SizeOf(shrunk.scenario) == shrunk.before)
+    return std::nullopt;
+  return shrunk;
+}
+
+// The experiments after shrinking. Most of their runs are known from that.
+Causes CausesAfterShrinking(const FinishedRun& run, TrialRunner* reruns) {
+  const RerunBudget whole = BudgetOf(run.scenario, reruns->options());
+  reruns->SetBudget({whole.events / 4, whole.min_runs / 4, whole.max_runs / 4});
+  return FindCauses(run.judged(), SettingTrials::kRemedies, reruns);
 }
 
 }  // namespace
 
-std::optional<std::string> CapsuleNamed(const CommonOptions& common,
-                                        const std::string& name) {
-  std::error_code error;
-  if (name.empty()) return name;
-  const fs::path path(name);
-  if (fs::exists(path / kCapsule, error)) return (path / kCapsule).string();
-  if (fs::exists(path, error)) {
-    const std::set<fs::path> folders = FindingsIn(path);
-    if (folders.empty()) return name;
-    if (folders.size() == 1) return (*folders.begin() / kCapsule).string();
-    PrintError(absl::StrCat(name, " has ", folders.size(), " findings"),
-               "specify one of: " + FindingNames(folders));
-    return std::nullopt;
+bool HasGeneratedFaults(const Scenario& scenario) {
+  return scenario.source.generated || scenario.faults.random.has_value();
+}
+
+SettingTrials SettingTrialsFor(const Scenario& scenario) {
+  const bool shrunk = scenario.capsule && scenario.capsule->shrunk_from;
+  return shrunk || scenario.source.generated ? SettingTrials::kRemedies
+                                             : SettingTrials::kAll;
+}
+
+ShrunkFrom ShrunkFromOf(const RunResult& original, bool complete) {
+  const auto fired =
+      absl::c_count_if(original.ledger.entries(), [](const LedgerEntry& entry) {
+        return entry.fired && entry.fault.kind != FaultKind::kHeal;
+      });
+  return {original.seed, std::uint64_t(fired),
+          original.metrics.operations.called, complete};
+}
+
+absl::StatusOr<SavedFinding> SaveFinding(const FinishedRun& run,
+                                         const FindingPlace& place,
+                                         RerunOptions options) {
+  WR_RETURN_IF_ERROR(MakeFolder(place.directory));
+  CapsuleSpec origin = place.origin;
+  if (run.scenario.capsule)
+    origin.shrunk_from = run.scenario.capsule->shrunk_from;
+  WR_ASSIGN_OR_RETURN(const Scenario capsule, WriteCapsule(run, origin, place));
+  if (!HasTargetFailure(run.verdict) || options.runs == 0u)
+    return WriteReports(run, capsule, nullptr, place);
+  if (!HasGeneratedFaults(run.scenario)) {
+    const Causes causes = FindCauses(
+        run.judged(), SettingTrialsFor(run.scenario), std::move(options));
+    return WriteReports(run, capsule, &causes, place);
   }
-  for (const std::string& results : sim::ListResults(common.out)) {
-    for (const fs::path& folder : FindingsIn(results)) {
-      const std::string own = folder.filename().string();
-      if (own == name || own.ends_with("-" + name)) {
-        return (folder / kCapsule).string();
-      }
+  TrialRunner reruns(run.scenario, TargetFailureOf(run.judged()),
+                     std::move(options));
+  if (const std::optional<ShrinkResult> shrunk = Shrink(run, &reruns)) {
+    absl::StatusOr<FinishedRun> small =
+        RunOnce(shrunk->scenario, *shrunk->scenario.seed);
+    if (small.ok()) PutFirst(reruns.target().signature, &small->verdict);
+    // Otherwise the system is not deterministic, and the original is explained.
+    if (small.ok() && small->verdict.failing() != nullptr &&
+        Matches(reruns.target().signature, *small->verdict.failing())) {
+      return ReplaceFinding(*small, ShrunkFromOf(run.result, shrunk->complete),
+                            place, &reruns);
     }
   }
-  // Only the name of a bucket has neither a directory nor an extension.
-  if (name.find_first_of("./") != std::string::npos) return name;
-  const std::set<fs::path> latest = FindingsIn(fs::path(common.out) / "latest");
-  PrintError(absl::StrCat("\"", name,
-                          "\" is neither a file nor a known failure bucket"),
-             latest.empty()
-                 ? absl::StrCat("to list the saved buckets: ls ",
-                                ShellQuoted(common.out), "/*/findings")
-                 : "buckets in the latest results: " + FindingNames(latest));
-  return std::nullopt;
+  const Causes causes = CausesAfterShrinking(run, &reruns);
+  return WriteReports(run, capsule, &causes, place);
 }
 
-absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
-                                           const sim::JudgedRun& run,
-                                           const sim::Causes& causes) {
-  const sim::Scenario& scenario = run.scenario;
-  const sim::RunResult& result = run.result;
-  const sim::Verdict& verdict = run.verdict;
-  const sim::Failure failure = FailureOf(run);
-  const fs::path place(folder);
-  SavedFinding saved;
-  saved.capsule = (place / kCapsule).string();
-  const sim::Scenario capsule = sim::MakeCapsule(
-      scenario, result, sim::CapsuleVerdictOf(run), sim::BuildLine());
-  WR_RETURN_IF_ERROR(sim::WriteFile(saved.capsule, sim::DumpScenario(capsule)));
-  WR_RETURN_IF_ERROR(sim::WriteFile((place / "history.jsonl").string(),
-                                    reports::WriteJsonl(result.history)));
-  const Nanos seen = SeenAt(result, verdict, failure);
-  const Nanos at = seen < 0 ? result.load_ended : seen;
-  TraceText trace(at - kTraceBefore, at + kTraceAfter);
-  sim::Reporter reporter(
-      sim::PrintedRun{.scenario = scenario,
-                      .result = result,
-                      .verdict = verdict,
-                      .path = capsule.name,
-                      .replay = absl::StrCat(sim::ProgramName(), " replay ",
-                                             ShellQuoted(saved.capsule)),
-                      .causes = &causes});
-  sim::RunOptions options;
-  options.seed = result.seed;
-  if (const sim::RunsOnHost* host = sim::HostSystemOf(scenario)) {
-    host->KeepNodesIn((place / "nodes").string(), &options);
-  }
-  options.run_observers = reporter.run_observers();
-  options.trace_sink = [&](const sim::TraceLine& line) {
-    // The preload matters only if the run ended in it.
-    if (!line.in_preload || result.load_began == 0) trace.Add(line);
-    reporter.OnTrace(line);
-  };
-  WR_ASSIGN_OR_RETURN(const sim::RunResult again, sim::Run(capsule, options));
-  saved.verified =
-      again.digest == result.digest &&
-      FailureOf(Judge(capsule, again)).fingerprint == failure.fingerprint;
-  WR_RETURN_IF_ERROR(
-      sim::WriteFile((place / "trace.txt").string(), trace.Take()));
-  const reports::RunReport report =
-      reporter.Finish(again.digest == result.digest);
-  saved.causes = report.causes;
-  saved.why = report.why;
-  WR_RETURN_IF_ERROR(sim::WriteFile((place / "report.html").string(),
-                                    reports::RunPage(report)));
-  WR_RETURN_IF_ERROR(sim::WriteFile(
-      (place / "bug-report.md").string(),
-      sim::BugReportMarkdown({capsule, result, verdict}, report)));
-  WR_RETURN_IF_ERROR(
-      sim::WriteFile((place / "README.txt").string(),
-                     ReadmeText(capsule, result, verdict, saved)));
-  return saved;
+absl::StatusOr<SavedFinding> ReplaceFinding(const FinishedRun& shrunk,
+                                            const ShrunkFrom& from,
+                                            const FindingPlace& place,
+                                            TrialRunner* reruns) {
+  std::error_code error;
+  std::filesystem::copy_file(
+      PathIn(place, kCapsuleFile), PathIn(place, kOriginalFile),
+      std::filesystem::copy_options::skip_existing, error);
+  if (error)
+    return absl::UnavailableError(absl::StrCat(
+        "cannot write ", PathIn(place, kOriginalFile), ": ", error.message()));
+  CapsuleSpec origin = place.origin;
+  origin.signature = reruns->target().signature;
+  origin.shrunk_from = from;
+  WR_ASSIGN_OR_RETURN(const Scenario capsule,
+                      WriteCapsule(shrunk, origin, place));
+  const Causes causes = CausesAfterShrinking(shrunk, reruns);
+  return WriteReports(shrunk, capsule, &causes, place);
 }
 
-std::string ReplayText(const sim::Scenario& scenario, std::uint64_t seed,
-                       bool same, const reports::Style& style) {
-  if (same) return "Verified by one replay: same digest, same verdict.\n";
-  return style.Paint(reports::Color::kBad,
-                     "NOT DETERMINISTIC: a second run was different; see "
-                     "`verify`.\n") +
-         CallDivergenceReport(scenario, seed);
+absl::Status SaveWithoutRerun(const Scenario& scenario, std::uint64_t seed,
+                              const Signature& signature,
+                              const std::string& summary,
+                              const FindingPlace& place) {
+  WR_RETURN_IF_ERROR(MakeFolder(place.directory));
+  CapsuleSpec about = place.origin;
+  about.build = BuildLine();
+  about.summary = summary;
+  return WriteFile(
+      PathIn(place, kCapsuleFile),
+      DumpScenario(MakeCapsule(scenario, seed, signature, std::move(about))));
 }
 
-absl::Status KeepRun(const CommonOptions& common, const sim::JudgedRun& run,
-                     const sim::Causes& causes, const reports::Style& style,
-                     std::string* replay, std::string* said) {
-  WR_ASSIGN_OR_RETURN(
-      const std::string folder,
-      sim::MakeDatedFolder(common.out,
-                           absl::StrCat("run-", sim::Build().commit)));
-  const std::string place = absl::StrCat(
-      folder, "/findings/", FindingName(run.verdict, FailureOf(run.verdict)));
-  WR_RETURN_IF_ERROR(sim::MakeFolder(place));
-  WR_ASSIGN_OR_RETURN(const SavedFinding saved,
-                      SaveFindingIn(place, run, causes));
-  *replay =
-      absl::StrCat(sim::ProgramName(), " replay ", ShellQuoted(saved.capsule));
-  *said = absl::StrCat(
-      sim::CausesText(saved.causes, saved.why, style), "\nSaved    ", place,
-      "/     (report.html, bug-report.md, capsule, history, trace",
-      sim::HostSystemOf(run.scenario) != nullptr ? ", logs, disks)\n" : ")\n",
-      ReplayText(run.scenario, run.result.seed, saved.verified, style));
-  return absl::OkStatus();
-}
-
-}  // namespace wringer::cli
+}  // namespace wringer::sim

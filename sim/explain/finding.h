@@ -1,64 +1,69 @@
-// Saves a failing run in a directory:
+// The way from a failed run to its report, the same for every command: save the
+// run, shrink it if its faults were generated, find the causes, and render.
 //
-//   OUT/2026-11-22-071502-run-1a2b3c4/findings/lost-ack-k17-7f3a9c/
-//     README.txt     what went wrong, and the commands that repeat it
-//     report.html    the run as a page with pictures
-//     bug-report.md  the finding for an issue tracker
-//     capsule.toml   scenario, seed, verdict, digests
+//   findings/lost-ack-7f3a9c/
+//     capsule.toml   the run that all other files describe
+//     original.toml  the run as it was found, if capsule.toml is shrunk
+//     report.html, report.json, bug-report.md
 //     history.jsonl  what the clients saw
-//     trace.txt      the trace of all nodes around the time of the violation
-//   OUT/latest -> the directory of the last run
+//     trace.txt      the trace of all nodes around the violation
+//     nodes/         the logs and disks of programs
 #ifndef WR_SIM_EXPLAIN_FINDING_H_
 #define WR_SIM_EXPLAIN_FINDING_H_
 
-#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "reports/render/style.h"
 #include "reports/report/run_report.h"
-#include "sim/cli/commands.h"
 #include "sim/triage/causes.h"
+#include "sim/triage/rerun.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
-struct SavedFinding {
-  std::string capsule;
-  // Whether running the capsule gave the same digest and verdict.
-  bool verified = false;
-  // As the page says them.
-  reports::ReportCauses causes;
-  std::string why;
+inline constexpr char kCapsuleFile[] = "capsule.toml";
+inline constexpr char kOriginalFile[] = "original.toml";
+
+struct FindingPlace {
+  std::string directory;  // created if it is missing
+  std::string subject;    // the scenario's path, for the reports
+  std::string replay;     // the command that replays the saved failure
+  // Where it was found: CapsuleSpec::scenarios, runs and failed_runs.
+  CapsuleSpec origin{};
 };
 
-// Saves a failing run in an existing directory. Runs its capsule once to record
-// the trace and to verify that the capsule repeats the run.
-// REQUIRES: the verdict has a failure.
-absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
-                                           const sim::JudgedRun& run,
-                                           const sim::Causes& causes);
+struct SavedFinding {
+  reports::RunReport report;  // of capsule.toml
+  // Empty if a second run had the same digest. Otherwise lines that say where
+  // two runs differ.
+  std::string divergence{};
+};
 
-// Saves a failing run in a dated subfolder of the results directory (OUT).
-// Sets `*replay` to the command that replays the saved run, and `*said` to
-// lines that name the causes and the directory. REQUIRES: the verdict has a
-// failure.
-absl::Status KeepRun(const CommonOptions& common, const sim::JudgedRun& run,
-                     const sim::Causes& causes, const reports::Style& style,
-                     std::string* replay, std::string* said);
+// True if the user did not write all faults of the scenario.
+bool HasGeneratedFaults(const Scenario& scenario);
+// A shrunk or generated run has no design of the user's to vary.
+SettingTrials SettingTrialsFor(const Scenario& scenario);
 
-// Returns the capsule that `name` stands for: the directory of a finding, a
-// results directory with one finding (such as results/latest), or the name or
-// fingerprint of a finding below OUT, the newest first. Returns any other name
-// unchanged. If a results directory has several findings, lists them and
-// returns nullopt.
-std::optional<std::string> CapsuleNamed(const CommonOptions& common,
-                                        const std::string& name);
+// The capsule is on disk before the first rerun. The files depend only on the
+// run and on the budget. Returns kUnavailable if one cannot be written.
+// REQUIRES: the run has failed.
+absl::StatusOr<SavedFinding> SaveFinding(const FinishedRun& run,
+                                         const FindingPlace& place,
+                                         RerunOptions options);
 
-// Says whether a second run was the `same`. If not, it may make more runs to
-// find the first difference.
-std::string ReplayText(const sim::Scenario& scenario, std::uint64_t seed,
-                       bool same, const reports::Style& style);
+// Replaces the saved run by `shrunk`, a smaller one that `reruns` has found.
+absl::StatusOr<SavedFinding> ReplaceFinding(const FinishedRun& shrunk,
+                                            const ShrunkFrom& from,
+                                            const FindingPlace& place,
+                                            TrialRunner* reruns);
+ShrunkFrom ShrunkFromOf(const RunResult& original, bool complete);
 
-}  // namespace wringer::cli
+// Saves only capsule.toml, without a digest: for a run that has killed its
+// worker, or if there is no time for more.
+absl::Status SaveWithoutRerun(const Scenario& scenario, std::uint64_t seed,
+                              const Signature& signature,
+                              const std::string& summary,
+                              const FindingPlace& place);
+
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_FINDING_H_

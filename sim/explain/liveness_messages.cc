@@ -10,17 +10,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "engine/base/counted.h"
 #include "reports/report/check_labels.h"
 #include "reports/report/figures.h"
-#include "sim/explain/explainer.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
+#include "sim/verdict/streams.h"
 
 namespace wringer::sim {
 namespace {
@@ -31,8 +30,6 @@ using reports::LineSign;
 using reports::ShortDuration;
 using reports::VerdictLine;
 
-// From this length on, an outage gets a warning even if the run passes.
-constexpr Nanos kLongOutage = 2 * kSecond;
 constexpr std::size_t kKeysShown = 8;
 
 std::string NameOf(const JudgedRun& run, const Stream& stream, bool exact) {
@@ -93,26 +90,6 @@ std::string DisturbanceText(const JudgedRun& run, const Outage& outage) {
                       ShortDuration(std::max(fault, burst)));
 }
 
-std::string CauseText(const JudgedRun& run, const Outage& outage) {
-  const Streams streams(run.result, run.result.liveness.clients_stopped);
-  const Stream& wanted = outage.stream;
-  const bool reads =
-      wanted.request == Request::kGet || wanted.request == Request::kScan;
-  const bool spanning =
-      wanted.request == Request::kTransaction && wanted.group != 0;
-  for (const reports::ServedStream& stream : streams.all()) {
-    if (stream.group != wanted.group || stream.reads != reads ||
-        stream.spanning != spanning) {
-      continue;
-    }
-    return absl::StrCat(": ", ExplainerOf(run.scenario)
-                                  .WhyUnserved(run.scenario, run.result,
-                                               streams, stream, outage.time)
-                                  .text);
-  }
-  return "";
-}
-
 // ". If that is acceptable, set run.settle = \"5s\""; empty without a setting.
 std::string AllowanceText(const LivenessFacts& facts, Nanos needed) {
   if (facts.recovery_setting.empty()) return "";
@@ -152,8 +129,8 @@ std::string DegradationText(const JudgedRun& run, const Outage& outage) {
 
 std::string SlowRecoveryText(const JudgedRun& run, const Outage& outage) {
   return absl::StrCat(
-      "slow recovery: ", NameOf(run, outage.stream, false),
-      " still failed from ", ShortDuration(outage.time.from_ns), " to ",
+      NameOf(run, outage.stream, false), " still failed from ",
+      ShortDuration(outage.time.from_ns), " to ",
       ShortDuration(outage.time.to_ns),
       ", after the last fault had ended; the allowed recovery time is ",
       ShortDuration(outage.recovery_time),
@@ -161,7 +138,7 @@ std::string SlowRecoveryText(const JudgedRun& run, const Outage& outage) {
 }
 
 // "none of 3,402 writes succeeded from 13.2 s to 20 s, though the last fault
-// ended at 12.0 s: there was no leader".
+// ended at 12.0 s".
 std::string OutageText(const JudgedRun& run, const Outage& outage) {
   if (outage.kind != Outage::Kind::kDown) return DegradationText(run, outage);
   const reports::Tally& calls = outage.calls;
@@ -181,24 +158,23 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
     return absl::StrCat(text, "; not required: ", Info(*outage.waiver).reason);
   }
   if (outage.remains_without.empty()) {
-    absl::StrAppend(&text, DisturbanceText(run, outage),
-                    CauseText(run, outage));
+    absl::StrAppend(&text, DisturbanceText(run, outage));
   } else {
     absl::StrAppend(
         &text, "; the outage also occurs in a rerun without ",
-        ListText(outage.remains_without), ", and no other waiver applies",
+        ListText(outage.remains_without), "",
         outage.open ? ""
                     : AllowanceText(run.result.liveness, outage.time.length()));
   }
   const std::optional<bool>& control =
       run.result.liveness.served_without_faults;
   if (outage.capacity) {
-    return absl::StrCat(text,
-                        "; the load is too high: closed-loop clients complete ",
+    return absl::StrCat(text, "; reruns measured a capacity of ",
                         CountText(*outage.capacity), " in that time");
   }
   if (control == false) {
-    return text + "; the load is too high even without faults";
+    return text +
+           "; it does not carry this load in a rerun without faults either";
   }
   if (control == true && outage.open) {
     text +=
@@ -212,7 +188,7 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
 
 std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
   const LivenessFacts& facts = run.result.liveness;
-  const UnreadyNode& first = facts.unready[result.evidence];
+  const UnreadyNode& first = *result.Get<UnreadyNode>();
   std::vector<NodeId> others;
   for (const UnreadyNode& one : facts.unready) {
     if (one.late == first.late && one.node != first.node &&
@@ -224,7 +200,7 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
       others.empty() ? "" : absl::StrCat(" (also ", NodeNames(others), ")");
   if (first.late) {
     return absl::StrCat(
-        "slow recovery: ", NodeName(first.node), also, " was ready only ",
+        NodeName(first.node), also, " was ready only ",
         ShortDuration(first.waited),
         " after the faults were healed; the allowed recovery time is ",
         ShortDuration(facts.recovery_time), AllowanceText(facts, first.waited));
@@ -234,6 +210,10 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
       first.why, ", ", ShortDuration(first.waited),
       " after the faults were healed",
       result.waiver ? "; allowed by expect.nodes_recover" : "");
+}
+
+bool IsSameRequest(const Unanswered& a, const Unanswered& b) {
+  return a.stream == b.stream && a.node == b.node && a.key == b.key;
 }
 
 std::string UnansweredText(const JudgedRun& run, const Unanswered& one) {
@@ -251,7 +231,7 @@ std::string UnansweredText(const JudgedRun& run, const Unanswered& one) {
   }
   // Only the first line about a stream describes its outage.
   for (const Unanswered& earlier : run.result.liveness.unanswered) {
-    if (&earlier == &one) break;
+    if (IsSameRequest(earlier, one)) break;
     if (earlier.stream == one.stream && !earlier.waived) return text;
   }
   const auto& outages = run.result.liveness.outages;
@@ -263,8 +243,6 @@ std::string UnansweredText(const JudgedRun& run, const Unanswered& one) {
   });
   if (outage == outages.end()) outage = absl::c_find_if(outages, lasts);
   if (outage != outages.end()) return text + "; " + OutageText(run, *outage);
-  if (one.error == "no space")
-    text += ": the disks are full; raise disk.capacity";
   return text;
 }
 
@@ -330,7 +308,7 @@ std::string SettlingText(const RunResult& result) {
 
 std::string WorkText(const JudgedRun& run, const RuleResult& result) {
   const LivenessFacts& facts = run.result.liveness;
-  const BackgroundWork& work = facts.unfinished[result.evidence];
+  const BackgroundWork& work = *result.Get<BackgroundWork>();
   const std::string node = absl::StrCat(
       NodeName(work.node),
       work.group == 0 ? "" : absl::StrCat(" in group ", work.group));
@@ -399,8 +377,7 @@ std::string StartFailureText(Slice failure) {
   }
   return absl::StrCat(
       "the system fails to start after a fault during its first start: ",
-      absl::StripSuffix(lines.front(), ". Last output:"),
-      output.empty() ? "" : "; last output: ", output);
+      lines.front(), output.empty() ? "" : " ", output);
 }
 
 reports::CheckLabels LivenessLabels(Rule rule) {
@@ -426,7 +403,7 @@ reports::CheckLabels LivenessLabels(Rule rule) {
     case Rule::kRecoversInTime:
       return {"recovery time", "recovers in time", "slow recovery"};
     case Rule::kAvailable:
-      return {"outage duration", "available", "unavailable"};
+      return {"outage duration", "serves whenever it must", "unavailable"};
     case Rule::kDetector:
       return {"failure detection", "failure detectors agree",
               "healthy node suspected"};
@@ -448,19 +425,24 @@ reports::CheckLabels LivenessLabels(Rule rule) {
   }
 }
 
+bool HasEvidence(const RuleResult& result) {
+  return result.Get<std::monostate>() == nullptr;
+}
+
 bool IsWork(Rule rule) {
   return rule >= Rule::kLocksEnd && rule <= Rule::kRebuildEnds;
 }
 
 // The load and the final reads may both find a request unanswered.
-bool IsRepeated(const std::vector<Unanswered>& all, std::size_t index) {
-  const Unanswered& one = all[index];
-  return std::any_of(all.begin(), all.begin() + std::ptrdiff_t(index),
-                     [&one](const Unanswered& earlier) {
-                       return earlier.stream == one.stream &&
-                              earlier.node == one.node &&
-                              earlier.key == one.key && !earlier.waived;
-                     });
+bool IsRepeated(const Verdict& verdict, const RuleResult& result) {
+  for (const RuleResult& earlier : verdict.rules) {
+    if (&earlier == &result) break;
+    const Unanswered* const one = earlier.Get<Unanswered>();
+    if (earlier.rule == result.rule && one != nullptr && !one->waived &&
+        IsSameRequest(*one, *result.Get<Unanswered>()))
+      return true;
+  }
+  return false;
 }
 
 // True if the line of another result tells the same.
@@ -481,14 +463,18 @@ bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
       }
       if (!run.result.liveness.start_failure.empty()) return false;
       return result.status == RuleStatus::kUntested ||
-             ShowsDeath(run.result.liveness.unanswered[result.evidence]) ||
-             IsRepeated(run.result.liveness.unanswered, result.evidence);
+             ShowsDeath(*result.Get<Unanswered>()) ||
+             IsRepeated(verdict, result);
     case Rule::kMetastable:
       if (any(Rule::kServes, RuleStatus::kViolated)) return true;
       break;
     case Rule::kAvailable:
       if (result.status == RuleStatus::kHeld) {
         return verdict.recovery != Recovery::kRecovered;
+      }
+      if (result.status == RuleStatus::kViolated && !result.waiver &&
+          result.Get<Outage>()->open && verdict.Shows(Info(Rule::kServes).id)) {
+        return true;
       }
       if (result.status == RuleStatus::kUntested &&
           any(Rule::kAvailable, RuleStatus::kViolated)) {
@@ -501,7 +487,7 @@ bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
     default:
       // The line about the dead group explains why its work does not end.
       if (IsWork(result.rule) && result.waiver &&
-          !run.result.liveness.unfinished[result.evidence].waiver) {
+          !result.Get<BackgroundWork>()->waiver) {
         return true;
       }
   }
@@ -510,81 +496,6 @@ bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
     return one.rule == result.rule && one.status == result.status &&
            one.waiver == result.waiver;
   });
-}
-
-// ---- the worst that clients saw ----
-
-void AddLongestOutage(const JudgedRun& run, std::vector<VerdictLine>* lines) {
-  const Streams streams(run.result, run.result.liveness.clients_stopped);
-  const reports::ServedStream* worst = nullptr;
-  for (const reports::ServedStream& stream : streams.all()) {
-    if (stream.service.outages().empty()) continue;
-    if (worst == nullptr || stream.service.longest_wait().length() >
-                                worst->service.longest_wait().length()) {
-      worst = &stream;
-    }
-  }
-  if (worst == nullptr) return;
-  const Interval time = worst->service.longest_wait();
-  const Reason why =
-      ExplainerOf(run.scenario)
-          .WhyUnserved(run.scenario, run.result, streams, *worst, time);
-  lines->push_back(
-      {time.length() >= kLongOutage ? LineSign::kWarning : LineSign::kNeutral,
-       "longest outage",
-       absl::StrCat(ShortDuration(time.length()), " without ",
-                    streams.NameOf(*worst), ", starting at ",
-                    ShortDuration(time.from_ns), ": ", why.text),
-       ""});
-}
-
-void AddFailedCalls(const JudgedRun& run, std::vector<VerdictLine>* lines) {
-  const reports::History& history = run.result.history;
-  std::map<std::string, std::uint64_t> errors;
-  std::uint64_t all = 0;
-  std::uint64_t failed = 0;
-  const auto count = [&](const auto& call, Slice error, Slice otherwise) {
-    if (call.client > run.scenario.workload.clients) return;
-    ++all;
-    if (call.outcome == reports::Outcome::kOk) return;
-    ++failed;
-    const bool refused = call.outcome == reports::Outcome::kFail;
-    if (error.empty()) error = refused ? otherwise : "no response";
-    ++errors[std::string(error)];
-  };
-  for (const auto& op : history.ops()) {
-    count(op, history.name(op.error), "refused");
-  }
-  for (const auto& txn : history.transactions()) {
-    count(txn, history.name(txn.error), "conflict");
-  }
-  for (const auto& call : history.exchanges()) {
-    count(call, history.name(call.error), "refused");
-  }
-  for (const auto& scan : history.scans()) count(scan, "", "failed scan");
-  if (failed == 0) return;
-  std::vector<std::pair<std::string, std::uint64_t>> sorted(errors.begin(),
-                                                            errors.end());
-  absl::c_stable_sort(
-      sorted, [](const auto& a, const auto& b) { return a.second > b.second; });
-  std::string text =
-      absl::StrCat(CountText(failed), " of ", CountText(all),
-                   all == 1 ? " operation (" : " operations (",
-                   reports::ShareText(failed * 1'000'000 / all), ")");
-  // Errors that contain ids or counters are all different.
-  constexpr std::size_t kListedErrors = 5;
-  sorted.resize(std::min(sorted.size(), kListedErrors));
-  std::uint64_t others = failed;
-  for (const auto& [error, times] : sorted) {
-    absl::StrAppend(&text, error == sorted[0].first ? ": " : ", ", error, " (",
-                    CountText(times), ")");
-    others -= times;
-  }
-  if (others > 0) {
-    absl::StrAppend(&text, ", other errors (", CountText(others), ")");
-  }
-  lines->push_back({2 * failed > all ? LineSign::kWarning : LineSign::kNeutral,
-                    "refused or timed out", std::move(text), ""});
 }
 
 }  // namespace
@@ -628,32 +539,32 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
           return "no client made a call after the faults";
         return "the cluster was still busy with the load: " + facts.stuck_on;
       }
-      return UnansweredText(run, facts.liveness.unanswered[result.evidence]);
+      return UnansweredText(run, *result.Get<Unanswered>());
     case Rule::kRecoversInTime:
       if (result.status == RuleStatus::kViolated) {
-        return SlowRecoveryText(run, facts.liveness.outages[result.evidence]);
+        return SlowRecoveryText(run, *result.Get<Outage>());
       }
       [[fallthrough]];
     case Rule::kMetastable:
     case Rule::kAvailable:
-      return OutageText(run, facts.liveness.outages[result.evidence]);
+      return OutageText(run, *result.Get<Outage>());
     case Rule::kDetector:
       return absl::StrCat(facts.false_suspicion, ", but it is healthy");
     case Rule::kNoHalt: {
-      const Halt& halt = facts.halts[result.evidence];
+      const Halt& halt = *result.Get<Halt>();
       const std::string when =
           halt.at < 0 ? " before the load" : " at " + ShortDuration(halt.at);
       if (halt.faulted) {
         return absl::StrCat(halt.is_sanitizer_report
                                 ? "a sanitizer found an error on "
                                 : "a process crashed on ",
-                            NodeName(halt.node), when, ": ", halt.why);
+                            NodeName(halt.node), when, ": ", halt.Reason());
       }
       return absl::StrCat(NodeName(halt.node), " halted", when,
                           halt.remains_without_faults
                               ? " (also in a rerun without its disk faults): "
-                              : " (not due to a disk fault): ",
-                          halt.why);
+                              : ": ",
+                          halt.Reason());
     }
     default:
       return WorkText(run, result);
@@ -668,7 +579,7 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
   if (result.status == RuleStatus::kViolated) line.outcome = labels.violated;
   if (result.rule == Rule::kServes && result.status == RuleStatus::kViolated &&
       run.result.liveness.start_failure.empty()) {
-    const NodeId node = run.result.liveness.unanswered[result.evidence].node;
+    const NodeId node = result.Get<Unanswered>()->node;
     if (node != kNoNode) line.outcome = "not served by " + NodeName(node);
   }
   if (result.status == RuleStatus::kHeld) {
@@ -676,19 +587,16 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
     line.outcome = labels.held;
     // Only an overload that the system has survived is evidence for these
     // rules.
-    const bool overloaded = result.evidence != kNoEvidence &&
-                            result.rule >= Rule::kMetastable &&
-                            result.rule <= Rule::kAvailable;
-    line.text =
-        overloaded
-            ? OutageText(run, run.result.liveness.outages[result.evidence])
-            : HeldText(run, result.rule);
+    const Outage* const overload = result.Get<Outage>();
+    line.text = overload != nullptr ? OutageText(run, *overload)
+                                    : HeldText(run, result.rule);
     if (line.text.empty() && !IsWork(result.rule)) return std::nullopt;
     return line;
   }
   if (result.status == RuleStatus::kUntested) {
     if (IsWork(result.rule)) return std::nullopt;
-    if (result.evidence == kNoEvidence) {
+    line.kind = VerdictLine::kNotChecked;
+    if (!HasEvidence(result)) {
       line.text = UntestedText(run, result.rule);
       return line;
     }
@@ -696,15 +604,21 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
   const bool stuck = result.rule == Rule::kSettles && !result.waiver &&
                      result.status == RuleStatus::kViolated;
   line.text = stuck ? SettlingText(run.result) : LivenessSummary(run, result);
-  // The stack of a crash is shown once, with the verdict.
-  line.text = line.text.substr(0, line.text.find("\n  at "));
   if (result.status == RuleStatus::kUndecided) {
     line.sign = LineSign::kWarning;
     line.word = "INCONCLUSIVE";
   } else if (result.status == RuleStatus::kViolated && !result.waiver) {
     line.sign = LineSign::kViolated;
     line.word = "LIVENESS";
+  } else if (result.status == RuleStatus::kViolated) {
+    // A system that stays down is never left to a list of labels.
+    if (result.rule != Rule::kSurvives && result.rule != Rule::kSettles)
+      line.kind = VerdictLine::kAllowed;
+    const Outage* const outage = result.Get<Outage>();
+    if (outage != nullptr && outage->kind == Outage::Kind::kDown)
+      line.outcome = "permitted outage";
   }
+  if (result.rule == Rule::kSettlesInTime) line.kind = VerdictLine::kLimit;
   return line;
 }
 
@@ -713,8 +627,7 @@ std::string WhyNotRecovered(const JudgedRun& run) {
     const bool of_phase =
         result.rule == Rule::kSurvives || result.rule == Rule::kServes ||
         result.rule == Rule::kNodesRecover || result.rule == Rule::kMetastable;
-    if (of_phase && result.status != RuleStatus::kHeld &&
-        result.evidence != kNoEvidence) {
+    if (of_phase && result.status != RuleStatus::kHeld && HasEvidence(result)) {
       return LivenessSummary(run, result);
     }
   }
@@ -729,7 +642,7 @@ void AddFinalReads(const JudgedRun& run, std::vector<VerdictLine>* lines) {
       !run.result.history.final_state().recorded) {
     lines->push_back({LineSign::kNeutral, "final reads",
                       "not checked: these clients choose their own operations",
-                      ""});
+                      "", VerdictLine::kNotChecked});
   }
   if (reads.read_from.empty() && reads.refusing.empty()) return;
   std::vector<std::string> parts;
@@ -746,11 +659,6 @@ void AddFinalReads(const JudgedRun& run, std::vector<VerdictLine>* lines) {
   lines->push_back(
       {reads.refusing.empty() ? LineSign::kHolds : LineSign::kNeutral,
        "final reads", absl::StrJoin(parts, "; "), ""});
-}
-
-void AddWorstService(const JudgedRun& run, std::vector<VerdictLine>* lines) {
-  AddLongestOutage(run, lines);
-  AddFailedCalls(run, lines);
 }
 
 }  // namespace wringer::sim

@@ -1,4 +1,4 @@
-// The words for the liveness rules, and for the worst that clients saw.
+// Formats the results of the liveness rules.
 #ifndef WR_SIM_EXPLAIN_LIVENESS_MESSAGES_H_
 #define WR_SIM_EXPLAIN_LIVENESS_MESSAGES_H_
 
@@ -25,10 +25,6 @@ std::string WhyNotRecovered(const JudgedRun& run);
 // Says which nodes the final reads covered, or that there were none.
 void AddFinalReads(const JudgedRun& run,
                    std::vector<reports::VerdictLine>* lines);
-
-// Adds the longest outage, and the operations that did not succeed, if any.
-void AddWorstService(const JudgedRun& run,
-                     std::vector<reports::VerdictLine>* lines);
 
 }  // namespace wringer::sim
 

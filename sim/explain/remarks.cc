@@ -42,22 +42,18 @@ void TellIdlePlan(const JudgedRun& run, Lines* lines) {
   }
 }
 
-// A design that needs every node surprises most readers of its timeline.
-void TellSinglePointOfFailure(const JudgedRun& run, Lines* lines) {
-  const auto stops_replica = [](const LedgerEntry& entry) {
-    return !entry.fault.optional && StopsNodes(entry.fault.kind) &&
-           entry.verdict() == FaultVerdict::kEffective &&
-           absl::c_count_if(entry.nodes, IsReplica) == 1;
-  };
-  if (absl::c_none_of(run.result.ledger.entries(), stops_replica)) return;
-  const System& system = SystemOf(run.scenario);
-  for (const bool reads : {true, false}) {
-    const settings::InputError why =
-        system.SinglePointOfFailure(run.scenario, reads);
-    if (why.ok()) continue;
-    Tell(LineSign::kNeutral,
-         reads ? "reads need every node" : "writes need every node",
-         absl::StrCat(why.message, "; ", why.help), lines);
+// A halt that fails the run has its own line.
+void TellHalts(const JudgedRun& run, Lines* lines) {
+  constexpr std::size_t kMaxShown = 3;
+  const bool violated = run.verdict.Shows(Info(Rule::kNoHalt).id);
+  StringSet told;
+  for (const Halt& halt : run.result.halts) {
+    std::string text = absl::StrCat(NodeName(halt.node), ": ", halt.Reason());
+    if (!told.insert(text).second) continue;
+    lines->push_back({LineSign::kWarning, "halted", std::move(text), "",
+                      violated || told.size() > kMaxShown
+                          ? reports::VerdictLine::kDetail
+                          : reports::VerdictLine::kPlain});
   }
 }
 
@@ -96,9 +92,9 @@ std::string RegressionRemark(const JudgedRun& run) {
 }
 
 void AddRemarks(const JudgedRun& run, Lines* lines) {
+  TellHalts(run, lines);
   TellShortPreload(run, lines);
   TellIdlePlan(run, lines);
-  TellSinglePointOfFailure(run, lines);
   ExplainerOf(run.scenario).AddRemarks(run, lines);
   for (auto& [name, text] :
        SystemOf(run.scenario).Remarks(run.scenario, run.result)) {

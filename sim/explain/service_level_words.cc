@@ -1,8 +1,6 @@
 #include "sim/explain/service_level_words.h"
 
 #include <algorithm>
-#include <cstdlib>
-#include <map>
 #include <string>
 #include <utility>
 
@@ -12,7 +10,6 @@
 #include "absl/strings/str_replace.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
-#include "sim/explain/explainer.h"
 #include "sim/harness/system/system.h"
 
 namespace wringer::sim {
@@ -43,56 +40,6 @@ std::string JudgedText(bool outside_faults, const RunResult& result,
                       " checked)");
 }
 
-// The longest outage that touches the window; the whole window if there is
-// none.
-reports::Interval LongestOutage(const reports::Service& service,
-                                const reports::Interval& window) {
-  reports::Interval longest;
-  for (const reports::Interval& outage : service.outages()) {
-    const bool touches =
-        outage.from_ns < window.to_ns && window.from_ns < outage.to_ns;
-    if (touches && outage.length() > longest.length()) longest = outage;
-  }
-  return longest.length() > 0 ? longest : window;
-}
-
-constexpr char kUnexplained[] =
-    "no fault, election or long queue was found as the cause";
-
-// Like WhyUnserved, but for clients that may have been served as usual.
-std::string WhySlow(const Scenario& scenario, const RunResult& result,
-                    const Streams& streams, const reports::ServedStream& stream,
-                    const reports::Interval& time) {
-  const Reason why = ExplainerOf(scenario).WhyUnserved(scenario, result,
-                                                       streams, stream, time);
-  return why.text == kNoReason ? kUnexplained : why.text;
-}
-
-// Explains the judged call whose latency is closest to `measured`. The slowest
-// call may have another cause than the many that decide a median.
-std::string WhyLatency(const Scenario& scenario, const RunResult& result,
-                       const Streams& streams, Nanos measured) {
-  const auto without = scenario.expect.latency.outside_faults
-                           ? reports::FaultTimes(result.history)
-                           : std::vector<reports::Interval>{};
-  const reports::ServedStream* its_stream = nullptr;
-  reports::Interval time;
-  for (const reports::ServedStream& stream : streams.all()) {
-    for (const StreamCall& call : CallsOf(result, streams, stream)) {
-      const bool closer =
-          its_stream == nullptr || std::abs(call.time.length() - measured) <
-                                       std::abs(time.length() - measured);
-      if (!closer || reports::Touches(without, call.time)) continue;
-      its_stream = &stream;
-      time = call.time;
-    }
-  }
-  if (its_stream == nullptr) return "";
-  return absl::StrCat("; one of these ", streams.NameOf(*its_stream),
-                      " began at ", reports::ShortDuration(time.from_ns), ": ",
-                      WhySlow(scenario, result, streams, *its_stream, time));
-}
-
 // The limits apply to all calls together, so many fast reads can hide slow
 // writes. Returns "; writes alone: p99 12 ms" for the first stream that exceeds
 // a limit; else "".
@@ -119,50 +66,6 @@ std::string SlowStreamText(const LatencySpec& spec, const RunResult& result,
   return "";
 }
 
-// Returns "n3 was paused for 450 ms" if pauses together cover between a tenth
-// and half of `window`; else "". WhyUnserved names only long absences.
-std::string ShortPausesText(const RunResult& result,
-                            const reports::Interval& window) {
-  std::map<NodeId, Nanos> paused;
-  for (const LedgerEntry& entry : result.ledger.entries()) {
-    const Nanos time = std::min(entry.ended_at, window.to_ns) -
-                       std::max(entry.fired_at, window.from_ns);
-    if (entry.fault.kind != FaultKind::kPause || !entry.fired || time <= 0)
-      continue;
-    for (const NodeId node : entry.nodes) paused[node] += time;
-  }
-  for (const auto& [node, time] : paused) {
-    if (10 * time < window.length() || 2 * time > window.length()) continue;
-    return absl::StrCat(NodeName(node), " was paused for ",
-                        reports::ShortDuration(time));
-  }
-  return "";
-}
-
-// REQUIRES: `streams` is not empty.
-std::string WhyFewAnswers(const Scenario& scenario, const RunResult& result,
-                          const Streams& streams,
-                          const reports::Throughput& worst) {
-  const reports::Interval& window = worst.window;
-  // With a closed pace, few calls are only a result of slow answers.
-  if (scenario.workload.pace.kind == PaceSpec::Kind::kOpen &&
-      worst.calls_per_second < *scenario.expect.throughput.min &&
-      10 * worst.per_second >= 9 * worst.calls_per_second) {
-    return absl::StrCat("the workload made only ",
-                        reports::CountText(worst.calls_per_second),
-                        " calls per second");
-  }
-  const reports::ServedStream& stream =
-      *absl::c_min_element(streams.all(), [&](const auto& a, const auto& b) {
-        return a.service.TimeServed(window) < b.service.TimeServed(window);
-      });
-  const std::string why = WhySlow(scenario, result, streams, stream,
-                                  LongestOutage(stream.service, window));
-  const std::string pauses = ShortPausesText(result, window);
-  if (pauses.empty()) return why;
-  return why == kUnexplained ? pauses : absl::StrCat(pauses, "; ", why);
-}
-
 std::string AvailabilityText(const JudgedRun& run, bool held) {
   const AvailabilitySpec& spec = run.scenario.expect.availability;
   const ServiceLevel& level = run.verdict.service_level;
@@ -180,31 +83,24 @@ std::string AvailabilityText(const JudgedRun& run, bool held) {
   const std::string text =
       absl::StrCat("availability of ", streams.NameOf(stream), " was ", share,
                    when, ", below the minimum of ", minimum);
-  const Nanos from = level.window.from_ns;
-  const reports::Interval outage = LongestOutage(
-      stream.service, spec.window ? reports::Interval{from, from + *spec.window}
-                                  : stream.service.asked());
-  const Reason why =
-      ExplainerOf(run.scenario)
-          .WhyUnserved(run.scenario, run.result, streams, stream, outage);
-  return absl::StrCat(text, "; worst at ",
-                      ShortDuration(spec.window ? from : outage.from_ns), ": ",
-                      why.text);
+  if (!spec.window) return text;
+  return absl::StrCat(text, "; worst at ", ShortDuration(level.window.from_ns));
 }
 
 std::string OutageLimitText(const JudgedRun& run, bool reads, bool held) {
   const ServiceLevel& level = run.verdict.service_level;
-  const auto& [time, stream] = reads ? level.read_outage : level.write_outage;
+  const LongestOutage& outage = reads ? level.read_outage : level.write_outage;
+  const reports::Interval& time = outage.time;
   const ExpectSpec& expect = run.scenario.expect;
   const std::string limit =
       ShortDuration(reads ? *expect.read_outage : *expect.write_outage);
   if (held) {
-    return absl::StrCat("at most ", ShortDuration(time.length()), "   (limit ",
-                        limit, ")");
+    return absl::StrCat("at most ", ShortDuration(time.length()),
+                        " during the load   (limit ", limit, ")");
   }
   const Streams streams(run.result);
   return absl::StrCat(ShortDuration(time.length()), " without ",
-                      streams.NameOf(streams.all()[stream]), ", starting at ",
+                      streams.NameOf(streams.all()[outage.stream]), ", from ",
                       ShortDuration(time.from_ns), ", exceeds the limit of ",
                       limit);
 }
@@ -221,11 +117,17 @@ std::string ThroughputText(const JudgedRun& run, bool held) {
       held ? "   (minimum " : ", below the minimum of ",
       reports::CountText(*spec.min), held ? "/s)" : "/s");
   if (held) return text;
-  const Streams streams(run.result);
-  if (streams.all().empty()) return text;
+  const reports::Throughput& worst = level.throughput;
+  // With a closed pace, few calls are only a result of slow responses.
+  const bool few_calls =
+      run.scenario.workload.pace.kind == PaceSpec::Kind::kOpen &&
+      worst.calls_per_second < *spec.min;
   return absl::StrCat(
-      text, "; worst at ", ShortDuration(level.throughput.window.from_ns), ": ",
-      WhyFewAnswers(run.scenario, run.result, streams, level.throughput));
+      text, "; worst at ", ShortDuration(worst.window.from_ns),
+      few_calls ? absl::StrCat(", when the workload made only ",
+                               reports::CountText(worst.calls_per_second),
+                               " calls per second")
+                : "");
 }
 
 std::string LeftOutText(const ServiceLevel::LeftOut& left_out) {
@@ -251,10 +153,8 @@ std::string LatencyText(const JudgedRun& run) {
   add("p99", level.p99, spec.p99);
   add("max", level.max, spec.max);
   text += JudgedText(spec.outside_faults, run.result);
-  const Streams streams(run.result);
-  if (level.missed)
-    return text + WhyLatency(run.scenario, run.result, streams, *level.missed);
-  text += SlowStreamText(spec, run.result, streams);
+  if (level.missed) return text;
+  text += SlowStreamText(spec, run.result, Streams(run.result));
   if (level.left_out.calls == 0) return text;
   return absl::StrCat(text, "; not counted: ", LeftOutText(level.left_out));
 }
@@ -309,8 +209,8 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
       return "the load ended during an outage, so its length is unknown; raise "
              "run.length";
     case Unmeasured::kClientsBlocked:
-      return "no read was tried while all clients waited for writes; use an "
-             "open-loop workload.pace";
+      return "the clients waited for writes, and tried too few reads; lower "
+             "workload.timeout";
     case Unmeasured::kNoWindow:
       if (of_share && !expect.availability.window)
         return "no request was made outside faults";
@@ -349,7 +249,7 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
 reports::VerdictLine ServiceLevelLine(const JudgedRun& run,
                                       const RuleResult& result) {
   if (result.rule == Rule::kFaultsAreSeen) {
-    const LedgerEntry& fault = run.result.ledger.entries()[result.evidence];
+    const LedgerEntry& fault = *result.Get<LedgerEntry>();
     const reports::Interval& calls = run.verdict.service_level.calls;
     return {
         LineSign::kWarning, "faults",
@@ -378,9 +278,11 @@ reports::VerdictLine ServiceLevelLine(const JudgedRun& run,
       : result.rule == Rule::kExpectLag          ? LagText(run)
       : result.rule == Rule::kExpectSpace        ? SpaceText(run, held)
                                                  : LatencyText(run);
-  if (held) return {LineSign::kHolds, std::move(name), std::move(text), ""};
+  constexpr auto kLimit = reports::VerdictLine::kLimit;
+  if (held)
+    return {LineSign::kHolds, std::move(name), std::move(text), "", kLimit};
   reports::VerdictLine line{LineSign::kViolated, name, std::move(text),
-                            "EXPECTATION"};
+                            "EXPECTATION", kLimit};
   const bool upper_limit =
       result.rule == Rule::kExpectLag || result.rule == Rule::kExpectLatency;
   line.outcome = name + (outage        ? " too long"

@@ -11,12 +11,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/counted.h"
-#include "sim/cli/terminal.h"
+#include "sim/explain/report/program.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
+#include "sim/triage/signature.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using reports::PadRight;
@@ -29,35 +30,34 @@ struct Row {
 };
 
 std::string AtText(Nanos at) {
-  return absl::StrCat("at ", sim::DurationText(at));
+  return at == kNever ? "" : absl::StrCat("at ", DurationText(at));
 }
 
-std::string OperationText(const sim::ScriptedOp& op) {
+std::string OperationText(const ScriptedOp& op) {
   const Slice verb = settings::NameOf(op.kind);
   switch (op.kind) {
-    case sim::ScriptKind::kPut:
-    case sim::ScriptKind::kCas:
+    case ScriptKind::kPut:
+    case ScriptKind::kCas:
       return absl::StrCat(verb, " k", op.key, " = v", op.id);
-    case sim::ScriptKind::kMerge:
-    case sim::ScriptKind::kTransfer:
-    case sim::ScriptKind::kMulti:
-    case sim::ScriptKind::kPair:
-    case sim::ScriptKind::kLock:
+    case ScriptKind::kMerge:
+    case ScriptKind::kTransfer:
+    case ScriptKind::kMulti:
+    case ScriptKind::kPair:
+    case ScriptKind::kLock:
       return absl::StrCat(verb, " ", op.id);
-    case sim::ScriptKind::kGet:
-    case sim::ScriptKind::kScan:
-    case sim::ScriptKind::kDelete:
+    case ScriptKind::kGet:
+    case ScriptKind::kScan:
+    case ScriptKind::kDelete:
       break;
   }
   return absl::StrCat(verb, " k", op.key);
 }
 
-std::string VictimText(const sim::FaultSpec& fault) {
+std::string VictimText(const FaultSpec& fault) {
   std::vector<std::string> names;
-  const auto add = [&](const std::vector<sim::Target>& targets,
-                       const char* before) {
-    for (const sim::Target& target : targets) {
-      names.push_back(absl::StrCat(before, sim::TargetName(target)));
+  const auto add = [&](const std::vector<Target>& targets, const char* before) {
+    for (const Target& target : targets) {
+      names.push_back(absl::StrCat(before, TargetName(target)));
       before = "";
     }
   };
@@ -74,24 +74,27 @@ std::string VictimText(const sim::FaultSpec& fault) {
   return absl::StrJoin(names, " ");
 }
 
-std::string FaultText(const sim::FaultSpec& fault) {
+// `load_left` is the rest of the load when the fault begins.
+std::string FaultText(const FaultSpec& fault, Nanos load_left) {
   std::string text =
       absl::StrCat(settings::NameOf(fault.kind), " ", VictimText(fault));
-  if (fault.duration) {
-    absl::StrAppend(&text, " for ", sim::DurationText(fault.duration->high));
+  if (fault.duration && fault.duration->high > load_left) {
+    text += " until the load ends";
+  } else if (fault.duration) {
+    absl::StrAppend(&text, " for ", DurationText(fault.duration->high));
   }
   return text;
 }
 
 std::vector<Row> RowsOf(const ShrinkStory& story) {
   std::vector<Row> rows;
-  const sim::Scenario& s = story.shrunk.scenario;
-  const sim::Tolerance& t = story.tolerance;
+  const Scenario& s = story.shrunk.scenario;
+  const Tolerance& t = story.tolerance;
   for (std::size_t i = 0; i < s.workload.script.size(); ++i) {
-    const sim::ScriptedOp& op = s.workload.script[i];
+    const ScriptedOp& op = s.workload.script[i];
     Row row{op.at, OperationText(op), absl::StrCat("client ", op.client), ""};
     if (i < t.operations.size()) {
-      row.note = sim::RangeText(t.operations[i], op.at);
+      row.note = RangeText(t.operations[i], op.at);
     }
     if (i < t.any_value.size() && t.any_value[i]) {
       row.note += row.note.empty() ? "any value size" : "; any value size";
@@ -99,31 +102,28 @@ std::vector<Row> RowsOf(const ShrinkStory& story) {
     rows.push_back(std::move(row));
   }
   for (std::size_t i = 0; i < s.faults.timeline.size(); ++i) {
-    const sim::FaultSpec& fault = s.faults.timeline[i];
-    const bool timed = fault.trigger.kind == sim::FaultTrigger::Kind::kAt;
-    Row row{timed ? fault.trigger.at : 0, FaultText(fault),
+    const FaultSpec& fault = s.faults.timeline[i];
+    const bool timed = fault.trigger.kind == FaultTrigger::Kind::kAt;
+    const auto fired = story.trial.fired.find(fault.id);
+    const Nanos at = fired != story.trial.fired.end() ? fired->second.at
+                     : timed                          ? fault.trigger.at
+                                                      : kNever;
+    Row row{at, FaultText(fault, at == kNever ? kNever : s.run.length - at),
             absl::StrCat("[", fault.id, "]"), ""};
     if (timed && i < t.faults.size()) {
-      row.note = sim::RangeText(t.faults[i], fault.trigger.at);
-    } else if (fault.trigger.kind == sim::FaultTrigger::Kind::kCall) {
-      const sim::FaultTrigger& trigger = fault.trigger;
-      row.at = trigger.from.value_or(0);
+      row.note = RangeText(t.faults[i], fault.trigger.at);
+    } else if (fault.trigger.kind == FaultTrigger::Kind::kCall) {
+      const FaultTrigger& trigger = fault.trigger;
       row.note = absl::StrCat(
-          "triggered by a later syscall: ", trigger.text, " ", trigger.file,
-          trigger.after == 0
-              ? ""
-              : ", delayed by " + sim::DurationText(trigger.after));
-    } else if (fault.trigger.kind == sim::FaultTrigger::Kind::kLog) {
-      row.at = fault.trigger.from.value_or(0);
-      row.note =
-          absl::StrCat("triggered by a later log line: ", fault.trigger.text);
-    } else if (sim::WaitsForFault(fault.trigger)) {
+          "triggered by a syscall: ", trigger.text, " ", trigger.file,
+          trigger.after == 0 ? ""
+                             : ", delayed by " + DurationText(trigger.after));
+    } else if (fault.trigger.kind == FaultTrigger::Kind::kLog) {
+      row.note = absl::StrCat("triggered by a log line: ", fault.trigger.text);
+    } else if (WaitsForFault(fault.trigger)) {
       const std::string first = absl::StrCat("[", fault.trigger.fault, "]");
-      const bool ends = fault.trigger.kind == sim::FaultTrigger::Kind::kEnd;
-      for (const Row& earlier : rows) {
-        if (earlier.who == first) row.at = earlier.at + fault.trigger.after;
-      }
-      row.note = absl::StrCat(sim::DurationText(fault.trigger.after), " after ",
+      const bool ends = fault.trigger.kind == FaultTrigger::Kind::kEnd;
+      row.note = absl::StrCat(DurationText(fault.trigger.after), " after ",
                               first, ends ? " ends" : " begins");
     } else if (!timed) {
       row.note = "when its trigger fires";
@@ -136,9 +136,9 @@ std::vector<Row> RowsOf(const ShrinkStory& story) {
   return rows;
 }
 
-std::string FaultKinds(const std::vector<sim::FaultSpec>& faults) {
+std::string FaultKinds(const std::vector<FaultSpec>& faults) {
   std::map<std::string, int> counts;
-  for (const sim::FaultSpec& fault : faults) {
+  for (const FaultSpec& fault : faults) {
     ++counts[std::string(settings::NameOf(fault.kind))];
   }
   std::vector<std::string> parts;
@@ -167,7 +167,7 @@ std::string Folded(const std::string& text, const std::string& lead,
   return absl::StrCat(out, line, "\n");
 }
 
-std::string SeedsText(const sim::Tolerance& tolerance) {
+std::string SeedsText(const Tolerance& tolerance) {
   if (tolerance.seeds_tried == 0) return "";
   return absl::StrCat("Fails with ", tolerance.seeds_failing, " of ",
                       tolerance.seeds_tried, " other seeds.");
@@ -175,15 +175,15 @@ std::string SeedsText(const sim::Tolerance& tolerance) {
 
 // Makes the failure the expected violation, and removes the expectations that
 // contradict it.
-void ExpectFailure(const ShrinkStory& story, sim::ExpectSpec* expect) {
-  expect->violation = story.failure.id;
+void ExpectFailure(const ShrinkStory& story, ExpectSpec* expect) {
+  expect->violation = story.failure.signature.rule;
   expect->also = story.besides;
-  if (story.failure.id == "safety/lost-ack" ||
+  if (story.failure.signature.rule == "safety/lost-ack" ||
       absl::c_linear_search(story.besides, "safety/lost-ack")) {
     expect->lost_acks.reset();
   }
-  if (story.failure.id == "safety/non-linearizable" &&
-      expect->consistency == sim::Consistency::kLinearizable) {
+  if (story.failure.signature.rule == "safety/non-linearizable" &&
+      expect->consistency == Consistency::kLinearizable) {
     expect->consistency.reset();
   }
 }
@@ -191,7 +191,7 @@ void ExpectFailure(const ShrinkStory& story, sim::ExpectSpec* expect) {
 // The original scenario may expect violations other than the failure. Removes
 // each one that the shrunk run does not show, because a missing expected
 // violation fails a run.
-void KeepAllowedViolations(const ShrinkStory& story, sim::ExpectSpec* expect) {
+void KeepAllowedViolations(const ShrinkStory& story, ExpectSpec* expect) {
   const auto violation = std::exchange(expect->violation, std::nullopt);
   const auto also = std::exchange(expect->also, {});
   for (const std::string& id : story.besides) {
@@ -225,21 +225,18 @@ std::string NeededText(const ShrinkStory& story) {
            "[expect] depends on them.\n";
   }
   std::vector<std::string> settings;
-  for (const sim::ChangedSetting& setting :
-       sim::ChangedSettings(story.shrunk.scenario)) {
+  for (const ChangedSetting& setting : ChangedSettings(story.shrunk.scenario)) {
     settings.push_back(absl::StrCat(setting.path, " = ", setting.value));
   }
   if (settings.empty()) return out;
-  return absl::StrCat(
-      out, "\n",
-      Folded(
-          absl::StrCat(story.shrunk.complete ? "Needed: " : "Possibly needed: ",
-                       absl::StrJoin(settings, ", "), "."),
-          "", "  "));
+  return absl::StrCat(out, "\n",
+                      Folded(absl::StrCat("Remaining settings: ",
+                                          absl::StrJoin(settings, ", "), "."),
+                             "", "  "));
 }
 
 std::string NotNeededText(const ShrinkStory& story) {
-  const sim::ShrinkResult& r = story.shrunk;
+  const ShrinkResult& r = story.shrunk;
   std::vector<std::string> parts;
   if (!r.faults_dropped.empty()) {
     parts.push_back(
@@ -250,7 +247,7 @@ std::string NotNeededText(const ShrinkStory& story) {
     parts.push_back(absl::StrCat(r.before.nodes - r.after.nodes, " of ",
                                  r.before.nodes, " nodes"));
   }
-  for (const sim::ChangedSetting& setting : r.settings_dropped) {
+  for (const ChangedSetting& setting : r.settings_dropped) {
     parts.push_back(absl::StrCat(setting.path, " = ", setting.value));
   }
   for (const std::string& mutant : r.mutants_dropped) {
@@ -270,19 +267,19 @@ std::string NotNeededText(const ShrinkStory& story) {
   return seeds.empty() ? out : absl::StrCat(out, seeds, "\n");
 }
 
-sim::Scenario RegressionScenario(const ShrinkStory& story) {
-  sim::Scenario s = story.shrunk.scenario;
-  const std::string kind =
-      story.failure.id.substr(story.failure.id.find('/') + 1);
-  s.name = absl::StrCat("Shrunk: ", kind, " (", story.failure.fingerprint, ")");
-  s.about = story.failure.summary;
+Scenario RegressionScenario(const ShrinkStory& story) {
+  Scenario s = story.shrunk.scenario;
+  s.name = "Shrunk: " + FailureName(story.failure.signature);
+  s.about = story.summary;
   s.tags = {"shrunk"};
   s.matrix.reset();
   s.capsule.reset();
   s.regression.reset();
+  s.known.reset();
   // A scenario with one replica must not expect convergence.
-  if (sim::TraitsOf(s).one_copy) s.expect.converges.reset();
-  if (!s.mutants.empty() || s.expect.violation == story.failure.id) {
+  if (TraitsOf(s).one_copy) s.expect.converges.reset();
+  if (!s.mutants.empty() ||
+      s.expect.violation == story.failure.signature.rule) {
     s.tags.push_back("planted");
     ExpectFailure(story, &s.expect);
     return s;
@@ -291,18 +288,19 @@ sim::Scenario RegressionScenario(const ShrinkStory& story) {
   KeepAllowedViolations(story, &s.expect);
   // A file cannot have both [regression] and expect.violation.
   if (s.expect.violation) return s;
-  s.regression = sim::RegressionSpec{
-      .violation = story.failure.id,
-      .found = absl::StrCat("seed ", sim::SeedText(story.seed), ", ",
-                            sim::Build().commit),
-      .fixed_in = ""};
+  s.regression =
+      RegressionSpec{.violation = story.failure.signature.rule,
+                     .found = absl::StrCat("seed ", SeedText(story.seed), ", ",
+                                           Build().commit),
+                     .fixed_in = ""};
   return s;
 }
 
 std::string RegressionToml(const ShrinkStory& story) {
-  const sim::Scenario scenario = RegressionScenario(story);
-  std::string out = Folded(
-      absl::StrCat(story.failure.id, ": ", story.failure.summary), "# ", "# ");
+  const Scenario scenario = RegressionScenario(story);
+  std::string out =
+      Folded(absl::StrCat(story.failure.signature.rule, ": ", story.summary),
+             "# ", "# ");
   absl::StrAppend(&out, "#\n");
   const auto comment = [&out](const std::string& text) {
     for (const Slice line : absl::StrSplit(text, '\n')) {
@@ -315,12 +313,12 @@ std::string RegressionToml(const ShrinkStory& story) {
   absl::StrAppend(
       &out,
       Folded(absl::StrCat("Shrunk by wringer from ", story.path,
-                          ", whose seed was ", sim::SeedText(story.seed),
-                          ", in ", Counted(story.shrunk.runs, "run"),
+                          ", whose seed was ", SeedText(story.seed), ", in ",
+                          Counted(story.shrunk.runs, "run"),
                           story.shrunk.complete ? "." : "; stopped early."),
              "# ", "# "),
-      sim::DumpDifferences(scenario));
+      DumpDifferences(scenario));
   return out;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -10,14 +10,15 @@
 #include "reports/render/style.h"
 #include "sim/triage/shrink/ranges.h"
 #include "sim/triage/shrink/shrinker.h"
-#include "sim/explain/failure.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 struct ShrinkStory {
-  const sim::ShrinkResult& shrunk;
-  const sim::Tolerance& tolerance;
-  const sim::Failure& failure;
+  const ShrinkResult& shrunk;
+  const Tolerance& tolerance;
+  const TargetFailure& failure;
+  const Trial& trial;  // of the shrunk run
+  std::string summary;
   std::string path;  // the scenario that was shrunk
   std::uint64_t seed = 0;
   std::string what_happened;  // explanation of the finding; may be empty
@@ -37,8 +38,8 @@ std::string NotNeededText(const ShrinkStory& story);
 // expects it. Otherwise the file fails until the bug is fixed.
 std::string RegressionToml(const ShrinkStory& story);
 // Returns the scenario that RegressionToml writes.
-sim::Scenario RegressionScenario(const ShrinkStory& story);
+Scenario RegressionScenario(const ShrinkStory& story);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_SHRINK_TEXT_H_

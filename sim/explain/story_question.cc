@@ -4,24 +4,12 @@
 #include <optional>
 #include <set>
 
-#include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
 #include "reports/report/story.h"
 #include "sim/scenario/names.h"
+#include "sim/verdict/streams.h"
 
 namespace wringer::sim {
 namespace {
-
-Nanos EndOfStory(const Incident& incident) {
-  return std::max(incident.at, incident.finding ? incident.finding->at_ns : 0);
-}
-
-// Oracles write keys in quotes. Empty if the text has none.
-std::string QuotedKey(const std::string& text) {
-  const std::size_t from = text.find('"');
-  if (from == std::string::npos) return "";
-  return text.substr(from + 1, text.find('"', from + 1) - from - 1);
-}
 
 // The key of the last write; empty if there was none.
 std::string LastWrittenKey(const reports::History& history) {
@@ -72,49 +60,79 @@ Nanos AddClients(const reports::History& history,
 
 }  // namespace
 
-std::vector<const Finding*> WrongStepsOf(const RunResult& result,
-                                         const Incident& incident) {
+const reports::Finding* AnomalyToTell(const Verdict& verdict) {
+  const Violation& principal = *verdict.principal();
+  // A wrong sum does not say which transactions conflicted. A cycle does.
+  const auto tells_much = [](const Violation& one) {
+    return one.anomaly() != nullptr && one.anomaly()->kind != "changed-sum";
+  };
+  // A wrong response may follow from a bug in a node, but not from an outage.
+  if (tells_much(principal) || !principal.id.starts_with("safety/"))
+    return principal.anomaly();
+  for (const Violation& other : verdict.violations) {
+    if (tells_much(other) && !other.waiver) return other.anomaly();
+  }
+  return principal.anomaly();
+}
+
+Nanos EndOfStory(const Verdict& verdict) {
+  const reports::Finding* const anomaly = AnomalyToTell(verdict);
+  return std::max(verdict.principal()->time.to_ns,
+                  anomaly ? anomaly->at_ns : 0);
+}
+
+bool IsPrincipal(const Verdict& verdict, const Finding& finding) {
+  const Finding* const own = verdict.principal()->Get<Finding>();
+  return own != nullptr && own->event == finding.event &&
+         own->rule == finding.rule && own->text == finding.text;
+}
+
+std::vector<const Finding*> WrongStepsOf(const JudgedRun& run) {
   constexpr std::size_t kRulesShown = 3;
   std::vector<const Finding*> steps;
   std::set<std::string> rules;
-  for (const Finding& finding : result.findings) {
-    const bool is_new =
-        finding.at <= EndOfStory(incident) && rules.insert(finding.rule).second;
-    if (&finding == incident.of_oracle ||
-        (is_new && steps.size() < kRulesShown)) {
+  for (const Finding& finding : run.result.findings) {
+    const bool is_new = finding.at <= EndOfStory(run.verdict) &&
+                        rules.insert(finding.rule).second;
+    if (is_new &&
+        (steps.size() < kRulesShown || IsPrincipal(run.verdict, finding))) {
       steps.push_back(&finding);
     }
   }
   return steps;
 }
 
-StoryQuestion StoryQuestionOf(const JudgedRun& run, const Incident& incident,
-                              const Causes& causes) {
+StoryQuestion StoryQuestionOf(const JudgedRun& run, const Causes* causes) {
+  const Violation& violation = *run.verdict.principal();
   StoryQuestion question{.load_began = run.result.load_began,
-                         .first_wrong = incident.at,
-                         .until = EndOfStory(incident),
-                         .waiting = !incident.id.starts_with("safety/")};
-  question.about_moving = incident.id == Info(Rule::kMoveEnds).id;
-  if (incident.id == Info(Rule::kSettles).id) {
+                         .first_wrong = violation.time.to_ns,
+                         .until = EndOfStory(run.verdict),
+                         .waiting = !violation.id.starts_with("safety/")};
+  question.about_moving = violation.id == Info(Rule::kMoveEnds).id;
+  if (violation.id == Info(Rule::kSettles).id) {
     question.node = LaggingReplica(run.result.history);
   }
-  std::optional<Nanos> from = incident.waited_from;
+  std::optional<Nanos> from;
+  if (violation.time.length() > 0) from = violation.time.from_ns;
   const auto begin_by = [&from](Nanos at) {
     from = std::min(from.value_or(at), at);
   };
-  for (const CausingFault& fault : causes.faults) {
-    begin_by(run.result.ledger.Find(fault.id)->fired_at);
+  for (const LedgerEntry& entry : run.result.ledger.entries()) {
+    if (causes == nullptr ? entry.fired
+                          : causes->Find(entry.fault.id) != nullptr)
+      begin_by(entry.fired_at);
   }
-  if (incident.finding != nullptr) {
-    begin_by(AddClients(run.result.history, *incident.finding, &question));
+  if (const reports::Finding* const anomaly = AnomalyToTell(run.verdict)) {
+    begin_by(AddClients(run.result.history, *anomaly, &question));
   }
-  const auto wrong = WrongStepsOf(run.result, incident);
+  const auto wrong = WrongStepsOf(run);
   for (const Finding* finding : wrong) {
-    absl::StrAppend(&question.evidence, finding->text, "\n");
+    if (finding->transaction != 0)
+      question.transactions.push_back(finding->transaction);
     if (finding->rule == "shard-move") {
       question.incomplete_move = finding->at;
     } else if (question.key.empty()) {
-      question.key = QuotedKey(finding->text);
+      question.key = finding->key;
     }
     if (question.entry != LogIndex()) continue;
     question.group = finding->group;
@@ -130,11 +148,52 @@ StoryQuestion StoryQuestionOf(const JudgedRun& run, const Incident& incident,
                             wrong[0]->rule == "promise";
   }
   // The oracle of conflicts only counts. It names no key.
-  if (question.key.empty() && incident.id == Info(Rule::kConflict).id) {
+  if (question.key.empty() && violation.id == Info(Rule::kConflict).id) {
     question.key = LastWrittenKey(run.result.history);
   }
   const bool begins = from && *from < question.first_wrong;
   question.from = begins ? std::max<Nanos>(0, *from) : 0;
+  return question;
+}
+
+PathQuestion PathQuestionOf(const JudgedRun& run) {
+  const RunResult& result = run.result;
+  PathQuestion question;
+  question.has_log = TraitsOf(run.scenario).has_log;
+  question.until = EndOfStory(run.verdict);
+  question.last_event = result.events;
+  if (const Finding* const found = run.verdict.principal()->Get<Finding>()) {
+    question.until = found->at;
+    question.group = found->group;
+    if (found->entry != LogIndex()) question.entries = {found->entry.value()};
+    return question;
+  }
+  const reports::Finding* const anomaly = AnomalyToTell(run.verdict);
+  if (anomaly == nullptr) return question;
+  std::set<std::uint64_t> entries;
+  const Streams streams(result);
+  for (const reports::OpIndex i : anomaly->ops) {
+    const reports::Operation& op = result.history.op(i);
+    // For a read, `op.place` is only the last entry that the node had applied.
+    if (question.has_log && op.place.present() && op.Writes()) {
+      // Only the log of one group is followed. If the key moved during the
+      // write, the group of the entry is unknown.
+      const std::uint32_t owner = streams.GroupOf(op.key, op.return_ns);
+      const GroupId group = std::max(GroupId(owner), kFirstDataGroup);
+      if (entries.empty()) question.group = group;
+      if (group == question.group &&
+          owner == streams.GroupOf(op.key, op.call_ns)) {
+        entries.insert(op.place.entry());
+      }
+    }
+    question.calls.push_back(
+        {.client = op.client,
+         .node = ParseNodeName(result.history.name(op.node)),
+         .from = op.call_ns,
+         .to = op.return_ns == reports::kNeverNs ? op.call_ns + kSecond
+                                                 : op.return_ns});
+  }
+  question.entries.assign(entries.begin(), entries.end());
   return question;
 }
 

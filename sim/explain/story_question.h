@@ -1,21 +1,33 @@
-// Says what a second run must record for the story of an incident.
+// Says what a rerun must record for the story of a violation.
 #ifndef WR_SIM_EXPLAIN_STORY_QUESTION_H_
 #define WR_SIM_EXPLAIN_STORY_QUESTION_H_
 
 #include <vector>
 
-#include "sim/triage/causes.h"
+#include "sim/harness/record/causal_path.h"
 #include "sim/harness/record/story_recorder.h"
+#include "sim/triage/causes.h"
 
 namespace wringer::sim {
 
-// The steps that went wrong inside the nodes until the incident was seen, by
-// time: the first finding of each of a few rules, and that of the incident.
-std::vector<const Finding*> WrongStepsOf(const RunResult& result,
-                                         const Incident& incident);
+// All functions are about Verdict::principal. REQUIRES: the verdict has one.
 
-StoryQuestion StoryQuestionOf(const JudgedRun& run, const Incident& incident,
-                              const Causes& causes);
+// What clients saw of the violation, or of its consequences; may be null.
+const reports::Finding* AnomalyToTell(const Verdict& verdict);
+
+// When both the violation and that anomaly had been detected.
+Nanos EndOfStory(const Verdict& verdict);
+
+// True if `finding` is the violation itself.
+bool IsPrincipal(const Verdict& verdict, const Finding& finding);
+
+// The steps that went wrong inside the nodes until the end of the story, by
+// time: the first finding of each of a few rules, and the violation itself.
+std::vector<const Finding*> WrongStepsOf(const JudgedRun& run);
+
+// `causes` is null if no experiments were made.
+StoryQuestion StoryQuestionOf(const JudgedRun& run, const Causes* causes);
+PathQuestion PathQuestionOf(const JudgedRun& run);
 
 }  // namespace wringer::sim
 

@@ -44,9 +44,16 @@ std::string IdleFaultsText(const Ledger& ledger) {
                       fired ? " had an effect" : " fired");
 }
 
-std::string MissedStepText(const JudgedRun& run, std::size_t step) {
-  return absl::StrCat("step \"", run.scenario.faults.timeline[step].id,
-                      "\" did not happen: ", WhyMissed(run, step));
+std::string WhyMissed(const Ledger& ledger, const FaultSpec& step) {
+  const LedgerEntry* const entry = ledger.Find(step.id);
+  return entry == nullptr || entry->effect.masked.empty()
+             ? "its trigger never occurred"
+             : entry->effect.masked;
+}
+
+std::string MissedStepText(const JudgedRun& run, const FaultSpec& step) {
+  return absl::StrCat("step \"", step.id, "\" did not happen: ",
+                      WhyMissed(run.result.ledger, step));
 }
 
 VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
@@ -62,7 +69,8 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
     case Rule::kHasLoad:
       return Undecided("workload", "no client made a request during the load");
     case Rule::kStepsHappen:
-      return Undecided("timeline", MissedStepText(run, result.evidence));
+      return Undecided("timeline",
+                       MissedStepText(run, *result.Get<FaultSpec>()));
     case Rule::kFaultsAct:
       return Undecided("faults", IdleFaultsText(run.result.ledger));
     case Rule::kReadsEverything:
@@ -70,8 +78,7 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
     case Rule::kFaultsAreSeen:
       return ServiceLevelLine(run, result);
     case Rule::kBugsAreReached:
-      return Undecided(
-          "planted", UnreachedText(run.result.mutants[result.evidence].first));
+      return Undecided("planted", UnreachedText(*result.Get<Mutant>()));
     default:
       return Undecided("checks",
                        absl::c_any_of(run.result.invariants,
@@ -106,7 +113,8 @@ VerdictLine InvariantLine(const Invariant& one) {
     return line;
   }
   if (one.held == 0) {
-    return {LineSign::kNeutral, one.name, "not reached in this run", ""};
+    return {LineSign::kNeutral, one.name, "not reached in this run", "",
+            VerdictLine::kNotChecked};
   }
   const std::string times =
       one.held == 1 ? "once" : reports::CountText(one.held) + " times";
@@ -122,26 +130,26 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
   const bool violated = result.status == RuleStatus::kViolated;
   switch (Info(result.rule).kind) {
     case RuleKind::kChecker:
-      if (IsOfCheck(result)) return std::nullopt;
+      if (result.rule != Rule::kConflict) return std::nullopt;
       return VerdictLine{
           violated && !result.waiver ? LineSign::kViolated : LineSign::kNeutral,
           "conflicts",
           ExplainerOf(run.scenario).Describe(run, result),
           violated && !result.waiver ? "SAFETY" : "",
-          /*of_oracle=*/false,
+          VerdictLine::kPlain,
           violated && !result.waiver ? "conflicts mishandled" : ""};
     case RuleKind::kOracle: {
       if (!violated) return std::nullopt;
       const std::string id(Info(result.rule).id);
       return VerdictLine{LineSign::kViolated,
                          id,
-                         DatedFindingText(run.result.findings[result.evidence]),
+                         DatedFindingText(*result.Get<Finding>()),
                          "SAFETY",
-                         /*of_oracle=*/true,
+                         VerdictLine::kOracle,
                          /*outcome=*/id};
     }
     case RuleKind::kInvariant:
-      return InvariantLine(run.result.invariants[result.evidence]);
+      return InvariantLine(*result.Get<Invariant>());
     case RuleKind::kDefect:
       return std::nullopt;
     case RuleKind::kLiveness:
@@ -154,10 +162,9 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
       return VerdictLine{
           LineSign::kViolated,
           "coverage probe",
-          absl::StrCat(Info(run.scenario.expect.marks[result.evidence]).name,
-                       " was not reached"),
+          absl::StrCat(Info(*result.Get<Mark>()).name, " was not reached"),
           "EXPECTATION",
-          /*of_oracle=*/false,
+          VerdictLine::kPlain,
           "coverage probe missed"};
     case RuleKind::kValidity:
       break;
@@ -174,9 +181,9 @@ void AddTurnedOff(const Verdict& verdict, std::vector<VerdictLine>* lines) {
   }
   for (const auto& [waiver, names] : rules) {
     lines->push_back(
-        {LineSign::kNeutral, "oracles turned off",
+        {LineSign::kNeutral, "some internal checks",
          absl::StrCat(absl::StrJoin(names, ", "), ": ", Info(waiver).reason),
-         ""});
+         "", VerdictLine::kNotChecked, "oracles turned off"});
   }
 }
 
@@ -196,7 +203,17 @@ void AddNotGuaranteed(const Verdict& verdict, std::vector<VerdictLine>* lines) {
   }
   if (names.empty()) return;
   lines->push_back({LineSign::kNeutral, absl::StrJoin(names, ", "),
-                    "not guaranteed by this design or scenario", ""});
+                    "not guaranteed by this design or scenario", "",
+                    VerdictLine::kNotChecked});
+}
+
+void AddDroppedExpectations(const Scenario& scenario,
+                            std::vector<VerdictLine>* lines) {
+  for (const Slice key : scenario.source.dropped_expectations) {
+    lines->push_back({LineSign::kNeutral, absl::StrCat("expect.", key),
+                      "not judged under generated faults", "",
+                      VerdictLine::kNotChecked});
+  }
 }
 
 // What went wrong; more specific than the label of the check, if possible.
@@ -240,16 +257,15 @@ std::string PhantomPhrase(const reports::History& history,
 }
 
 std::string CheckSummary(const JudgedRun& run, const Violation& violation) {
-  const reports::CheckResult& check =
-      run.verdict.checks[violation.result.evidence];
+  const reports::CheckResult& check = *run.verdict.CheckOf(violation);
   const std::uint64_t most = run.scenario.expect.lost_acks.value_or(0);
-  if (violation.result.rule == Rule::kLostAcks && most > 0 &&
+  if (violation.rule == Rule::kLostAcks && most > 0 &&
       check.violations > most) {
     return absl::StrCat(Counted(check.violations, "acknowledged write"),
                         " lost, ", most, " tolerated");
   }
-  if (!violation.finding) return check.summary;
-  const reports::Finding& finding = check.findings[*violation.finding];
+  if (violation.anomaly() == nullptr) return check.summary;
+  const reports::Finding& finding = *violation.anomaly();
   std::string phrase = PhantomPhrase(run.result.history, finding);
   if (phrase.empty()) phrase = FailurePhrase(check, finding.kind);
   if (const auto* lost = LossBehind(run.verdict, violation)) {
@@ -258,7 +274,8 @@ std::string CheckSummary(const JudgedRun& run, const Violation& violation) {
   }
   if (finding.key_text.empty()) {
     // The summary of a check describes its first finding.
-    const bool other = *violation.finding > 0 && !finding.title.empty();
+    const bool other =
+        finding.kind != check.findings[0].kind && !finding.title.empty();
     return absl::StrCat(phrase, ": ", other ? finding.title : check.summary);
   }
   return absl::StrCat(phrase, ": key \"", finding.key_text, "\" at ",
@@ -269,20 +286,35 @@ std::string CheckSummary(const JudgedRun& run, const Violation& violation) {
 
 const reports::CheckResult* LossBehind(const Verdict& verdict,
                                        const Violation& violation) {
-  const Rule rule = violation.result.rule;
+  const Rule rule = violation.rule;
   if (rule != Rule::kTransactions && rule != Rule::kSums) return nullptr;
-  for (const reports::CheckResult& check : verdict.checks) {
-    if (check.id == "lost-acks" && check.violations > 0) return &check;
+  const reports::CheckResult* const lost = LostWritesCheck(verdict);
+  return lost != nullptr && lost->violations > 0 ? lost : nullptr;
+}
+
+const reports::CheckResult* LostWritesCheck(const Verdict& verdict) {
+  const RuleResult* const result = verdict.Find(Rule::kLostAcks);
+  const bool counted =
+      result != nullptr && (result->status == RuleStatus::kHeld ||
+                            result->status == RuleStatus::kViolated);
+  return counted ? verdict.CheckOf(*result) : nullptr;
+}
+
+std::string GuaranteeOf(const Violation& violation) {
+  if (const Invariant* const one = violation.Get<Invariant>()) {
+    return one->failure->title.empty()
+               ? absl::StrCat("the assertion \"", one->name, "\" holds")
+               : one->name;
   }
-  return nullptr;
+  // The check of linearizability finds lost writes too, even where only
+  // durability is required.
+  const bool lost =
+      violation.id == kLostAckId && violation.rule == Rule::kLinearizable;
+  return std::string(Info(lost ? Rule::kLostAcks : violation.rule).guarantee);
 }
 
 std::string WhyMissed(const JudgedRun& run, std::size_t step) {
-  const LedgerEntry* const entry =
-      run.result.ledger.Find(run.scenario.faults.timeline[step].id);
-  return entry == nullptr || entry->effect.masked.empty()
-             ? "its trigger never occurred"
-             : entry->effect.masked;
+  return WhyMissed(run.result.ledger, run.scenario.faults.timeline[step]);
 }
 
 std::string ReasonOf(const JudgedRun& run, const ExpectationResult& result) {
@@ -300,9 +332,7 @@ std::string ReasonOf(const JudgedRun& run, const ExpectationResult& result) {
                : "the run had nothing to check";
   }
   const RuleResult& rule = *result.decided_by;
-  if (IsOfCheck(rule) && rule.evidence < run.verdict.checks.size()) {
-    return run.verdict.checks[rule.evidence].summary;
-  }
+  if (const auto* check = run.verdict.CheckOf(rule)) return check->summary;
   if (const auto line = LineOf(run, rule)) return line->text;
   return result.status == ExpectationResult::kHeld
              ? ""
@@ -311,26 +341,27 @@ std::string ReasonOf(const JudgedRun& run, const ExpectationResult& result) {
 
 std::vector<VerdictLine> LinesOf(const JudgedRun& run) {
   std::vector<VerdictLine> lines;
+  AddDroppedExpectations(run.scenario, &lines);
   AddNotGuaranteed(run.verdict, &lines);
   for (const RuleResult& result : run.verdict.rules) {
     if (auto line = LineOf(run, result)) lines.push_back(*std::move(line));
   }
   AddTurnedOff(run.verdict, &lines);
   AddFinalReads(run, &lines);
-  AddWorstService(run, &lines);
   AddRemarks(run, &lines);
   return lines;
 }
 
 std::string SummaryOf(const JudgedRun& run, const Violation& violation) {
-  const RuleResult& result = violation.result;
-  if (IsOfCheck(result)) return CheckSummary(run, violation);
+  const RuleResult& result = violation;
+  if (result.Get<CheckEvidence>() != nullptr)
+    return CheckSummary(run, violation);
   switch (Info(result.rule).kind) {
     case RuleKind::kOracle:
-      return DatedFindingText(run.result.findings[result.evidence]);
+      return DatedFindingText(*result.Get<Finding>());
     case RuleKind::kDefect:
-      return result.evidence < run.result.defects.size()
-                 ? run.result.defects[result.evidence]
+      return result.Get<Defect>() != nullptr
+                 ? result.Get<Defect>()->text
                  : "a read was served below the requested consistency level";
     case RuleKind::kLiveness:
       return LivenessSummary(run, result);
@@ -356,9 +387,7 @@ VerdictLine UndecidedLine(const JudgedRun& run) {
   for (const RuleResult& result : run.verdict.rules) {
     if (!undecided(result)) continue;
     if (auto line = LineOf(run, result)) return *std::move(line);
-    if (check == nullptr && IsOfCheck(result)) {
-      check = &run.verdict.checks[result.evidence];
-    }
+    if (check == nullptr) check = run.verdict.CheckOf(result);
   }
   if (check == nullptr) return {};
   return Undecided(reports::CheckLabelsOf(*check).property,
@@ -377,20 +406,6 @@ std::string WhyNotJudged(const Verdict& verdict) {
   return (verdict.always_allowed & (kLin | kDur)) != 0
              ? "the others are waived because of faults, or by the design"
              : "the others are waived because of faults";
-}
-
-std::vector<std::string> WaivedViolations(const JudgedRun& run) {
-  std::vector<std::string> out;
-  for (const reports::CheckResult& check : run.verdict.checks) {
-    if (check.status != reports::CheckStatus::kViolated) continue;
-    out.push_back(absl::StrCat(reports::CheckLabelsOf(check).violated, ": ",
-                               check.summary));
-  }
-  if (run.result.stuck_waived) {
-    out.push_back(
-        absl::StrCat("the cluster did not recover: ", WhyNoRecovery(run)));
-  }
-  return out;
 }
 
 }  // namespace wringer::sim

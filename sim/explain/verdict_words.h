@@ -11,11 +11,17 @@
 namespace wringer::sim {
 
 // The lines of a report, except those of the checkers: the results of the other
-// rules, the worst that happened, and what was not checked.
+// rules, remarks, and what was not checked.
 std::vector<reports::VerdictLine> LinesOf(const JudgedRun& run);
 
 // One line about a violation of `run.verdict`.
 std::string SummaryOf(const JudgedRun& run, const Violation& violation);
+
+// What the violated rule guarantees: "a new leader has every committed entry".
+std::string GuaranteeOf(const Violation& violation);
+
+// The check that has counted the lost writes; null if none has.
+const reports::CheckResult* LostWritesCheck(const Verdict& verdict);
 
 // If the violation is an anomaly of transactions, and the run also lost
 // acknowledged writes: the check that counts them. Reports lead with the loss,
@@ -32,9 +38,6 @@ std::string WhyUndecided(const JudgedRun& run);
 
 // Why some answers are unchecked: "the others are waived because of faults".
 std::string WhyNotJudged(const Verdict& verdict);
-
-// What a run that passes did not get right; one sentence for each guarantee.
-std::vector<std::string> WaivedViolations(const JudgedRun& run);
 
 // Why the step with this index in the timeline did not happen.
 std::string WhyMissed(const JudgedRun& run, std::size_t step);

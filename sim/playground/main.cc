@@ -18,10 +18,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "reports/render/html.h"
 #include "reports/render/run_text.h"
-#include "sim/triage/causes.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/report/run_report_of.h"
@@ -29,6 +27,7 @@
 #include "sim/playground/scene_json.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/systems/kv/record/cluster_scene.h"
+#include "sim/triage/causes.h"
 #include "sim/verdict/judge.h"
 
 #ifdef __wasi__
@@ -83,16 +82,17 @@ std::string FaultOf(const std::vector<std::string>& settings) {
 
 std::string PageOf(const Request& request, sim::PrintedRun run) {
   sim::Causes causes;
-  if (const auto incident = IncidentOf(run.judged())) {
+  if (sim::HasTargetFailure(run.verdict)) {
+    sim::TrialRunner reruns(run.scenario, sim::TargetFailureOf(run.judged()),
+                            {});
     // The user waits for the page after each change, so the budget is small.
-    causes = FindCauses(run.judged(), *incident,
-                        {.events = 2'000'000, .other_seeds = 0});
+    reruns.SetBudget({.events = 2'000'000, .min_runs = 3, .max_runs = 30});
+    causes = FindCauses(run.judged(), sim::SettingTrials::kRemedies, &reruns);
   }
   run.causes = &causes;
   reports::RunReport report = sim::RunReportOf(run, FaultOf(request.settings));
-  if (!request.expect) {
-    absl::StrReplaceAll({{", as the scenario expects", ""}}, &report.head);
-  }
+  // Only JudgeForPage has expected the violation.
+  if (!request.expect) report.expected_seen = false;
   return absl::StrCat(playground::VerdictOf(run), "\n",
                       reports::RunPage(report));
 }
@@ -100,9 +100,13 @@ std::string PageOf(const Request& request, sim::PrintedRun run) {
 std::string Answer(const Request& request, const sim::PrintedRun& run) {
   const std::string& format = request.format;
   const reports::Style style{.color = false, .ascii = false, .width = 80};
-  if (format == "text")
-    return sim::RunText(run, style) + sim::RunEnding(run, style);
-  if (format == "json") return sim::RunJson(run) + "\n";
+  if (format == "text") {
+    const reports::RunReport report = sim::BriefReportOf(run);
+    return absl::StrCat(reports::RunSummaryText(report, {}, style),
+                        reports::ExplanationText(report, {}, style),
+                        reports::RunEnding(report, style));
+  }
+  if (format == "json") return reports::RunJson(sim::BriefReportOf(run)) + "\n";
   if (format == "page") return PageOf(request, run);
   return reports::DigestText(run.result.digest) + "\n";
 }

@@ -3,7 +3,7 @@
 // plot zooms the timeline to that time range.
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { faultyTimes, type Document, type NodeLine } from './document';
+import { faultyTimes, type Document, type NodeLine, type Outage } from './document';
 import type { Stage } from './stage';
 import { font, readColours, type Colours } from './theme';
 import { count, duration, seconds } from './words';
@@ -19,7 +19,6 @@ interface Plot {
   nodes?: boolean;  // hovering over a line's name fades the other lines
   outages?: Outage[];
 }
-type Outage = [from: number, to: number];  // in microseconds
 
 const nodeColours = ['node-1', 'node-2', 'node-3', 'node-4', 'node-5', 'node-6', 'node-7'] as const;
 
@@ -61,19 +60,6 @@ function windowOf(counts: number[]): number {
   return Math.max(1, Math.min(Math.ceil(10 / meanOf(counts)), Math.ceil((counts.findLastIndex(Boolean) + 1) / 16)));
 }
 
-// The times without any success in which at least ten were to be expected from the load.
-function outagesOf(doc: Document, successes: number[], all: number[]): Outage[] {
-  const outages: Outage[] = [];
-  const end = all.findLastIndex(Boolean) + 1;
-  const usual = meanOf(successes);
-  for (let from = 0, to = 0; from < end; from = ++to) {
-    let expected = 0;
-    for (; to < end && !successes[to]; to++) expected += usual * Math.min(1, (doc.pace[to] ?? 100) / 100);
-    if (expected >= 10) outages.push([from * doc.bucket, to * doc.bucket]);
-  }
-  return outages;
-}
-
 // Each value becomes the mean of its group of `size` values.
 function averaged(values: number[], size: number): number[] {
   return values.map((_, i) => {
@@ -100,7 +86,7 @@ function plotsOf(doc: Document): Plot[] {
     title: `${title} per second${size > 1 ? `, averaged over ${duration(size * doc.bucket)}` : ''}`, log: false,
     text: (n) => n < 10 ? String(Number(n.toFixed(1))) : count(Math.round(n)),
     curves: [{ name, values: averaged(counts, size).map((n) => n / (doc.bucket / 1e6)), colour, width: 1.25, filled: true }],
-    outages: counts === failures ? [] : outagesOf(doc, counts, all),
+    outages: counts === failures ? [] : doc.outages.filter((outage) => outage.reads === (counts === b.reads)),
   }];
   return [...rate('Writes', 'acknowledged', b.writes, 'lead'), ...rate('Reads', 'served', b.reads, 'lead'),
     ...rate('Failures', 'failed, or no response', failures, 'bad'), {
@@ -123,10 +109,10 @@ function drawOutages(u: uPlot, outages: Outage[], c: Colours) {
   g.fillStyle = c.bad;
   g.textAlign = 'center';
   g.textBaseline = 'top';
-  for (const [from, to] of outages) {
+  for (const { from, to, calls, length } of outages) {
     const [left, right] = [from, to].map((at) => u.valToPos(at / 1e6, 'x', true));
     g.fillRect(left, u.bbox.top, right - left, 3 * scale);
-    const text = [`none for ${duration(to - from)}`, duration(to - from)].find((one) => g.measureText(one).width <= right - left);
+    const text = [`no ${calls} for ${length}`, length].find((one) => g.measureText(one).width <= right - left);
     if (text) g.fillText(text, (left + right) / 2, u.bbox.top + 6 * scale);
   }
   g.restore();
@@ -188,7 +174,7 @@ export function drawCurves(stage: Stage) {
     const place = document.createElement('div');
     figure.append(title, place);
     if (plot.outages?.length) {
-      figure.ariaLabel = plot.outages.map(([from, to]) => `none from ${seconds(from, 2)} to ${seconds(to, 2)}`).join('; ');
+      figure.ariaLabel = plot.outages.map(({ from, calls, length }) => `no ${calls} for ${length} from ${seconds(from, 2)}`).join('; ');
     }
     section.append(figure);
     return { plot, place };

@@ -28,6 +28,9 @@ export type Work = [node: number, from: number, to: number, kind: WorkKind, deta
 
 export type NodeLine = [node: string, values: number[]];
 
+// As in ReportOutage. `length` is text, so that all outputs round it alike.
+export interface Outage { reads: boolean; calls: string; from: number; to: number; length: string }
+
 interface Table { n: number; len: number[] }
 
 export interface Document {
@@ -37,6 +40,7 @@ export interface Document {
   faults: Fault[]; roles: Role[]; works: Work[]; stories: Story[]; evidence: Evidence[];
   bucket: number;
   buckets: Record<'reads' | 'writes' | 'failed' | 'unknown' | 'p50' | 'p99', number[]>;
+  outages: Outage[];
   pace: number[];  // in percent; empty if the load does not change
   lag_unit: string;
   lag: NodeLine[];

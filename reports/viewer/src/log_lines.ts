@@ -58,7 +58,7 @@ export function tieLog(stage: Stage) {
     return box;
   };
   const problems = filter('only warnings and errors');
-  const fresh = table.querySelector('.new') ? filter('only lines absent from passing runs') : null;
+  const fresh = table.querySelector('.new') ? filter('only lines that are new since the first fault') : null;
   const inView = filter('only the visible time range');
   const status = document.createElement('span');
   status.setAttribute('role', 'status');

@@ -32,8 +32,8 @@ add_custom_command(
 wringer_library(
   sim_report
   SOURCES
-    bug_report.cc
     cause_words.cc
+    node_details.cc
     node_logs.cc
     observations.cc
     print_run.cc
@@ -42,8 +42,6 @@ wringer_library(
     settings.cc
     stories.cc
     words.cc
-  HEADERS
-    exit_code.h
   DEPS
     reports_check
     reports_history

@@ -2,8 +2,12 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
+#include <set>
 #include <vector>
 
+#include "absl/algorithm/container.h"
+#include "reports/history/utf8.h"
 #include "sim/harness/invariant.h"
 #include "sim/harness/logs/log_summary.h"
 #include "sim/harness/system/runs_on_host.h"
@@ -43,6 +47,55 @@ void AddLogLine(const TraceLine& line, reports::RunReport* report) {
        .kind = kind,
        .is_problem =
            kind == Line::kOutput && LevelOf(line.detail) != LogLevel::kInfo});
+}
+
+void FillLogExcerpt(const RunResult& result, Nanos until,
+                    reports::RunReport* report) {
+  constexpr std::size_t kExcerptLines = 12;
+  // Without such a fault, or with one before the load, the whole run counts.
+  Nanos since = 0;
+  for (const reports::ReportStep& step : report->stories[0].steps) {
+    if (step.fault == reports::kNoPlace) continue;
+    if (step.at_ns > 0) since = result.load_began + step.at_ns;
+    break;
+  }
+  std::map<Slice, std::uint64_t> counts;
+  std::vector<const LogEntry*> lines;
+  for (const LogEntry& entry : result.log.entries()) {
+    counts[entry.pattern] += entry.count;
+    if (entry.first_at >= since && entry.first_at <= result.load_began + until)
+      lines.push_back(&entry);
+  }
+  absl::c_reverse(lines);
+  std::ranges::stable_sort(lines, {}, [&counts](const LogEntry* entry) {
+    return counts[entry->pattern];
+  });
+  std::set<Slice> shown;
+  for (const LogEntry* entry : lines) {
+    if (shown.size() == kExcerptLines || !shown.insert(entry->pattern).second)
+      continue;
+    report->log_excerpt.push_back({.at_ns = entry->first_at - result.load_began,
+                                   .node = NodeName(entry->node),
+                                   .text = reports::PrintableText(entry->text),
+                                   .count = entry->count});
+  }
+}
+
+void MarkNewLines(const RunResult& result, reports::RunReport* report) {
+  Nanos first_fault = kNever;
+  for (const reports::ReportFault& fault : report->faults) {
+    if (fault.fired()) first_fault = std::min(first_fault, fault.from_ns);
+  }
+  std::set<std::string> usual = {""};
+  for (const LogEntry& entry : result.log.entries()) {
+    if (entry.first_at - result.load_began < first_fault)
+      usual.insert(entry.pattern);
+  }
+  for (reports::ReportLogLine& line : report->log) {
+    line.is_new = line.kind == reports::ReportLogLine::kOutput &&
+                  line.at_ns >= first_fault &&
+                  !usual.contains(LogTemplate(line.text));
+  }
 }
 
 void ShortenLog(reports::RunReport* report) {

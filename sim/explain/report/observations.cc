@@ -1,7 +1,6 @@
 #include "sim/explain/report/observations.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
@@ -12,7 +11,9 @@
 #include "reports/history/describe.h"
 #include "reports/history/utf8.h"
 #include "reports/report/figures.h"
+#include "sim/explain/outages.h"
 #include "sim/explain/report/words.h"
+#include "sim/explain/story_question.h"
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/world/machine/world_setup.h"
 
@@ -24,7 +25,6 @@ constexpr std::size_t kMaxNodesOfStrike = 3;
 constexpr std::size_t kMaxFileCalls = 8;
 constexpr std::size_t kMaxCommandLines = 6;
 constexpr std::size_t kMaxPayloads = 6;
-constexpr std::size_t kMaxNewLines = 8;
 constexpr std::size_t kMaxLastLines = 15;
 constexpr std::size_t kMaxNodesWithRoles = 9;
 constexpr std::size_t kMaxObservedBytes = 400;
@@ -70,15 +70,6 @@ const reports::Operation* RequestInOutage(const RunResult& result, Nanos from,
                                                                : nullptr;
 }
 
-Nanos StartOfFinalOutage(const LivenessFacts& facts) {
-  Nanos from = facts.served_since;
-  for (const Outage& outage : facts.outages) {
-    if (!outage.waiver && outage.time.to_ns > facts.served_since)
-      from = std::min(from, outage.time.from_ns);
-  }
-  return from;
-}
-
 // The last operation that was pending at `at`, and did not succeed; may be
 // null.
 const reports::Operation* LastRequestInFlight(const RunResult& result,
@@ -122,16 +113,17 @@ reports::ReportObservation BlockedProcesses(const RunResult& result) {
 }  // namespace
 
 ObservationRecorder::ObservationRecorder(const JudgedRun& run,
-                                         const Incident& incident,
-                                         const Causes& causes)
+                                         const Causes* causes)
     : run_(run),
-      until_(incident.at),
-      black_box_(!TraitsOf(run.scenario).transparent),
-      passing_log_(causes.passing_log),
-      lost_value_(incident.lost_value) {
+      until_(run.verdict.principal()->time.to_ns),
+      black_box_(!TraitsOf(run.scenario).transparent) {
   const RunResult& result = run.result;
-  for (const CausingFault& cause : causes.faults) {
-    const LedgerEntry* fault = result.ledger.Find(cause.id);
+  const Violation& violation = *run.verdict.principal();
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    const LedgerEntry* const fault = &entry;
+    if (causes == nullptr ? !entry.fired || entry.fired_at > until_
+                          : causes->Find(entry.fault.id) == nullptr)
+      continue;
     const bool kills = InfoOf(fault->fault.kind).causes >= NodeState::kCrashed;
     // Such a stall only marks the moment for another fault.
     if (fault->fault.kind == FaultKind::kStall && fault->fault.duration &&
@@ -146,8 +138,8 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
     }
   }
   disk_faults_ruled_out_ =
-      causes.runs > 0 && causes.minimal() &&
-      absl::c_none_of(causes.faults,
+      causes != nullptr && causes->minimal() &&
+      absl::c_none_of(causes->faults,
                       [&](const CausingFault& cause) {
                         const FaultKind kind =
                             result.ledger.Find(cause.id)->fault.kind;
@@ -157,6 +149,7 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
         return entry.fired &&
                InfoOf(entry.fault.kind).breaks == FaultClass::kDamage;
       });
+  std::ranges::stable_sort(strikes_, {}, &Strike::at);
   if (strikes_.size() > kMaxStrikes) {
     strikes_.erase(strikes_.begin(), strikes_.end() - kMaxStrikes);
   }
@@ -167,26 +160,25 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
   const auto op_at = [&result](reports::OpIndex i) {
     return i == reports::kNoOp ? nullptr : &result.history.op(i);
   };
-  if (incident.invariant != nullptr) {
-    failed_node_ = incident.invariant->failure->node;
-  } else if (incident.finding != nullptr) {
+  if (violation.Get<Invariant>() != nullptr) {
+    failed_node_ = violation.node;
+  } else if (const reports::Finding* const anomaly =
+                 AnomalyToTell(run.verdict)) {
     // Only programs add something to the story: the bytes that they exchanged.
     if (HostSystemOf(run.scenario) == nullptr) return;
-    follow("The write", op_at(incident.finding->victim_op));
-    follow("The wrong response", op_at(incident.finding->proof_op));
-    for (const auto& call : incident.finding->exchanges) {
+    follow("The write", op_at(anomaly->victim_op));
+    follow("The wrong response", op_at(anomaly->proof_op));
+    for (const auto& call : anomaly->exchanges) {
       requests_.push_back({"The raw data of a request", nullptr, call.client,
                            call.call_ns, call.return_ns});
     }
-  } else if (incident.id == Info(Rule::kNoHalt).id) {
-    failed_node_ = result.halts[incident.violation->result.evidence].node;
+  } else if (violation.rule == Rule::kNoHalt) {
+    failed_node_ = violation.node;
     if (HostSystemOf(run.scenario) == nullptr) return;
     follow("The last request in flight", LastRequestInFlight(result, until_));
-  } else if (incident.waited_from || incident.id.starts_with("liveness/")) {
-    const Nanos from =
-        incident.waited_from.value_or(StartOfFinalOutage(result.liveness));
+  } else if (const auto time = UnservedTimeOf(result, violation)) {
     follow("A request during the outage",
-           RequestInOutage(result, from, until_));
+           RequestInOutage(result, time->from_ns, time->to_ns));
   }
 }
 
@@ -285,11 +277,6 @@ std::string ObservationRecorder::FileCall::Line(NodeId node) const {
                       count > 1 ? absl::StrCat("  (", count, " times)") : "");
 }
 
-bool ObservationRecorder::IsNewLine(Slice line) const {
-  const std::string pattern = LogTemplate(line);
-  return passing_log_ && !pattern.empty() && !passing_log_->contains(pattern);
-}
-
 reports::ReportObservation ObservationRecorder::Describe(
     const Strike& strike) const {
   const LedgerEntry& fault = *strike.fault;
@@ -377,14 +364,11 @@ reports::ReportObservation ObservationRecorder::Describe(
 
 reports::ReportObservation ObservationRecorder::LostValues() const {
   reports::ReportObservation out{
-      absl::StrCat("Where ", lost_value_ ? "the" : "other",
-                   " lost writes were when the node stopped")};
-  const auto add = [&out](const LostValue& value) {
-    out.lines.push_back(TimedLine(value.at, value.node, value.Text()));
-  };
-  if (lost_value_) add(*lost_value_);
-  for (const LostValue& value : run_.verdict.lost_values) {
-    if (!lost_value_ || value.Cause() != lost_value_->Cause()) add(value);
+      "Where other lost writes were when the node stopped"};
+  for (const Violation& violation : run_.verdict.violations) {
+    const LostValue* const value = violation.lost_value();
+    if (value != nullptr && &violation != run_.verdict.principal())
+      out.lines.push_back(TimedLine(value->at, value->node, value->Text()));
   }
   return out;
 }
@@ -396,46 +380,6 @@ reports::ReportObservation ObservationRecorder::DiskErrors() const {
   return out;
 }
 
-// Without a passing run, the time before the first fault stands for one.
-reports::ReportObservation ObservationRecorder::NewLogLines() const {
-  const RunResult& result = run_.result;
-  Nanos first_fault = kNever;
-  for (const LedgerEntry& entry : result.ledger.entries()) {
-    if (entry.fired) first_fault = std::min(first_fault, entry.fired_at);
-  }
-  std::set<std::string> known = passing_log_.value_or(std::set<std::string>());
-  std::vector<const LogEntry*> lines;
-  for (const LogEntry& entry : result.log.entries()) {
-    const Nanos at = entry.first_at - result.load_began;
-    const bool in_last_output = absl::c_linear_search(
-        last_output_, TimedLine(at, entry.node, entry.text));
-    if (known.insert(entry.pattern).second && at <= until_ && !in_last_output &&
-        (passing_log_ || at >= first_fault)) {
-      lines.push_back(&entry);
-    }
-  }
-  reports::ReportObservation out{
-      passing_log_ ? "Log lines that do not appear in similar passing runs"
-                   : "Log lines that did not appear before the first fault"};
-  if (lines.size() > kMaxNewLines) {
-    absl::StrAppend(&out.title, " (", kMaxNewLines, " of ", lines.size(), ")");
-    std::ranges::stable_sort(lines, {}, [](const LogEntry* entry) {
-      const LogLevel level = LevelOf(entry->text);
-      return std::tuple(level == LogLevel::kInfo,
-                        IsAboutConnectivity(entry->text), -int(level));
-    });
-    lines.resize(kMaxNewLines);
-    std::ranges::stable_sort(lines, {}, &LogEntry::first_at);
-  }
-  for (const LogEntry* entry : lines) {
-    out.lines.push_back(absl::StrCat(
-        TimedLine(entry->first_at - result.load_began, entry->node,
-                  entry->text),
-        entry->count > 1 ? absl::StrCat("  (", entry->count, " times)") : ""));
-  }
-  return out;
-}
-
 std::vector<reports::ReportObservation> ObservationRecorder::Observations()
     const {
   std::vector<reports::ReportObservation> all;
@@ -443,7 +387,6 @@ std::vector<reports::ReportObservation> ObservationRecorder::Observations()
   all.push_back(LostValues());
   all.push_back(BlockedProcesses(run_.result));
   all.push_back(DiskErrors());
-  all.push_back(NewLogLines());
   if (!last_output_.empty()) {
     all.push_back({"The last output of " + NodeName(failed_node_),
                    {last_output_.begin(), last_output_.end()}});

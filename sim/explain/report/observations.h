@@ -1,30 +1,27 @@
-// Collects what was observed around an incident while its run is repeated: what
-// the needed crashes interrupted and dropped, the log lines that passing runs
-// lack, and the course of a failed request. Nothing here is inferred.
+// Collects what was observed around a violation while its run is repeated: what
+// the needed crashes interrupted and dropped, the last output of a node, and
+// the course of a failed request. Nothing here is inferred.
 #ifndef WR_SIM_EXPLAIN_REPORT_OBSERVATIONS_H_
 #define WR_SIM_EXPLAIN_REPORT_OBSERVATIONS_H_
 
 #include <deque>
 #include <map>
-#include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "reports/report/run_report.h"
-#include "sim/triage/causes.h"
-#include "sim/explain/incident.h"
-#include "sim/verdict/judged_run.h"
 #include "sim/harness/run_observer.h"
+#include "sim/triage/causes.h"
+#include "sim/verdict/judged_run.h"
 
 namespace wringer::sim {
 
 // Add it to RunOptions::run_observers, and pass it the trace.
 class ObservationRecorder final : public RunObserver {
  public:
-  // What `run` and `incident` point to must outlive this object.
-  ObservationRecorder(const JudgedRun& run, const Incident& incident,
-                      const Causes& causes);
+  // `causes` is null if no experiments were made. REQUIRES: the verdict has a
+  // principal violation.
+  ObservationRecorder(const JudgedRun& run, const Causes* causes);
 
   // The components whose trace it needs.
   std::vector<env::Component> TraceComponents() const;
@@ -34,9 +31,6 @@ class ObservationRecorder final : public RunObserver {
     world_ = world;
   }
   void OnSent(const MessageSent& message) override;
-
-  // True if similar runs have passed, and none of them logged such a line.
-  bool IsNewLine(Slice line) const;
 
   // Call this after the end of the run.
   std::vector<reports::ReportObservation> Observations() const;
@@ -79,13 +73,10 @@ class ObservationRecorder final : public RunObserver {
   reports::ReportObservation Describe(const Followed& request) const;
   reports::ReportObservation LostValues() const;
   reports::ReportObservation DiskErrors() const;
-  reports::ReportObservation NewLogLines() const;
 
   const JudgedRun run_;
-  const Nanos until_;  // when the incident was seen
+  const Nanos until_;  // when the violation was detected
   const bool black_box_;
-  const std::optional<std::set<std::string>> passing_log_;
-  const std::optional<LostValue> lost_value_;  // that of the incident
   const World* world_ = nullptr;
   std::vector<Strike> strikes_;
   std::vector<Followed> requests_;

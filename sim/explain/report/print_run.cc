@@ -9,15 +9,21 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
 #include "engine/base/marks.h"
-#include "reports/render/story.h"
-#include "sim/explain/failure.h"
-#include "sim/explain/incident.h"
+#include "reports/report/figures.h"
+#include "reports/report/from_history.h"
 #include "sim/explain/liveness_messages.h"
+#include "sim/explain/outages.h"
+#include "sim/explain/report/cause_words.h"
+#include "sim/explain/report/node_logs.h"
 #include "sim/explain/report/program.h"
+#include "sim/explain/report/stories.h"
+#include "sim/explain/report/words.h"
+#include "sim/explain/story_question.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/rules/guarantees.h"
+#include "sim/triage/signature.h"
 #include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
@@ -41,6 +47,8 @@ void FillScenario(const PrintedRun& run, reports::RunReport* report) {
   report->version = Build().version;
   report->commit = Build().commit;
   report->compiler = Build().compiler;
+  // The reader of a report does not have this directory.
+  report->program = ProgramName().substr(ProgramName().rfind('/') + 1);
   report->path = run.path;
   report->scenario = run.scenario.name;
   report->about = run.scenario.about;
@@ -57,6 +65,8 @@ void FillFigures(const PrintedRun& run, reports::RunReport* report) {
   report->digest = r.digest;
   report->events = r.events;
   report->boot_ns = r.load_began;
+  report->load_to_ns = r.load_ended;
+  report->clients = static_cast<std::uint32_t>(run.scenario.workload.clients);
   report->end_ns = r.ended - r.load_began;
   report->real_ns = run.real_ns;
   report->called = ops.called;
@@ -69,6 +79,16 @@ void FillFigures(const PrintedRun& run, reports::RunReport* report) {
   for (const auto& [mutant, reached] : r.mutants) {
     report->planted.emplace_back(Info(mutant).name, reached);
   }
+}
+
+// Describes what the fault changed, or why it changed nothing.
+std::string FaultOutcomeText(const LedgerEntry& entry) {
+  if (!entry.fired) return "did not fire";
+  if (!entry.effect.masked.empty() && entry.effect.count == 0) {
+    return entry.effect.masked;
+  }
+  if (entry.effect.count == 0) return "no effect";
+  return entry.effect.text;
 }
 
 void FillFaults(const RunResult& result, reports::RunReport* report) {
@@ -86,6 +106,10 @@ void FillFaults(const RunResult& result, reports::RunReport* report) {
     }
     fault.effect = entry.effect.text;
     fault.masked = entry.effect.masked;
+    FaultWords words = WordsFor(entry);
+    fault.title = std::move(words.title);
+    fault.past = std::move(words.past);
+    fault.outcome = FaultOutcomeText(entry);
   }
 }
 
@@ -181,6 +205,20 @@ void FillNodeCurves(const PrintedRun& run, reports::RunReport* report) {
   }
 }
 
+// Puts the scenario's limits beside what the checks of the history measured.
+void AddCheckLimits(const ExpectSpec& expect, reports::RunReport* report) {
+  for (reports::CheckResult& check : report->results.checks) {
+    if (check.id == "lost-acks" && expect.lost_acks > 0u) {
+      absl::StrAppend(&check.summary, "; ", *expect.lost_acks, " tolerated");
+    } else if (check.id == "staleness" && expect.staleness) {
+      absl::StrAppend(&check.summary, " (limit ",
+                      reports::ShortDuration(*expect.staleness), ")");
+      // Otherwise the short output would only count it as held.
+      check.is_limit |= check.holds();
+    }
+  }
+}
+
 void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
   const Verdict& v = run.verdict;
   report->verdict = v.passed()      ? reports::ReportVerdict::kPass
@@ -196,7 +234,14 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
   report->stopped = v.stopped;
   report->expected = v.expected;
   report->expected_seen = v.expected_seen;
-  report->fingerprint = FailureOf(v).fingerprint;
+  report->headline = HeadlineOf(run.judged());
+  if (v.undecided()) report->undecided = WhyUndecided(run.judged());
+  if (const reports::CheckResult* const lost = LostWritesCheck(v)) {
+    report->lost_writes = lost->violations;
+    report->acknowledged_writes = lost->coverage;
+  }
+  report->results = reports::ReportResultsOf(run.result.history, v.checks);
+  AddCheckLimits(run.scenario.expect, report);
   for (const Violation& violation : v.violations) {
     report->violations.push_back(
         {violation.id, SummaryOf(run.judged(), violation), violation.waived});
@@ -217,28 +262,152 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
   }
   report->recovery = std::string(RecoveryName(v.recovery));
   for (const Halt& halt : run.result.halts) {
-    if (!absl::c_linear_search(report->halts, halt.text()))
-      report->halts.push_back(halt.text());
+    if (!absl::c_linear_search(report->halts, halt.Text()))
+      report->halts.push_back(halt.Text());
   }
   report->stuck_because = WhyNoRecovery(run.judged());
-  report->repro = run.replay;
+  report->replay = run.replay;
 }
 
-// Where the sequence diagram ends if no message proves a violation.
-std::optional<Nanos> EndOfSequence(const PrintedRun& run) {
-  if (!run.result.halts.empty()) return run.result.halts[0].at;
-  if (run.verdict.recovery == Recovery::kFailed) return kNever;
-  return std::nullopt;
+Nanos RestartAfter(const reports::History& history, const Halt& halt) {
+  for (const reports::NodeEvent& event : history.node_events()) {
+    if (event.ns >= halt.at && event.kind == reports::NodeEventKind::kDown &&
+        history.name(event.node) == NodeName(halt.node)) {
+      return event.ns;
+    }
+  }
+  return reports::kNeverNs;
+}
+
+// A halted node takes no part in its group, whatever its last role was. A node
+// with several replicas keeps its roles, because the others go on.
+void MarkHalts(const JudgedRun& run, reports::RunReport* report) {
+  if (TraitsOf(run.scenario).sharded) return;
+  std::vector<reports::ReportRole>& roles = report->roles;
+  for (const Halt& halt : run.result.halts) {
+    const std::int32_t node = PlaceOfNode(*report, NodeName(halt.node));
+    auto role = absl::c_find_if(roles, [&](const reports::ReportRole& one) {
+      return one.node == node && one.from_ns <= halt.at && halt.at < one.to_ns;
+    });
+    const Nanos restart = RestartAfter(run.result.history, halt);
+    if (role == roles.end() || restart == halt.at) continue;
+    if (role->from_ns < halt.at) {
+      const reports::ReportRole rest{node, halt.at, role->to_ns, ""};
+      role->to_ns = halt.at;
+      role = roles.insert(role + 1, rest);
+    }
+    for (; role != roles.end() && role->node == node && role->from_ns < restart;
+         ++role) {
+      *role = {node, role->from_ns, role->to_ns, "halted"};
+    }
+  }
+}
+
+// A shrunk run may show a variant of the signature that names its failure.
+std::optional<Signature> NamingSignature(const PrintedRun& run) {
+  const std::optional<CapsuleSpec>& capsule = run.scenario.capsule;
+  const Violation* const principal = run.verdict.principal();
+  if (principal != nullptr && capsule && capsule->signature &&
+      Matches(*capsule->signature, *principal))
+    return capsule->signature;
+  return SignatureOf(run.verdict);
+}
+
+void FillSignature(const Signature& signature,
+                   reports::ReportFailure* failure) {
+  failure->id = signature.rule;
+  failure->name = FailureName(signature);
+  failure->signature.emplace_back("rule", signature.rule);
+  if (signature.exit)
+    failure->signature.emplace_back("exit", std::uint64_t{*signature.exit});
+  for (const auto& [key, value] :
+       {std::pair("signal", signature.signal),
+        std::pair("stack", signature.stack), std::pair("log", signature.log),
+        std::pair("fate", signature.fate), std::pair("name", signature.name)}) {
+    if (value) failure->signature.emplace_back(key, *value);
+  }
+}
+
+// REQUIRES: `loss` is waived, or has a waiver.
+std::string PermissionOf(const Scenario& scenario, const Violation& loss) {
+  if (!loss.waiver) return "the scenario permits this";
+  if (loss.waiver != Waiver::kScenario) {
+    return loss.waiver == Waiver::kWeakDesign
+               ? "the design permits this"
+               : "the design permits this under these faults";
+  }
+  const std::uint64_t most = scenario.expect.lost_acks.value_or(0);
+  return most > 0 ? absl::StrCat("expect.lost_acks = ", most, " permits this")
+                  : "expect.consistency permits this";
+}
+
+void FillFailure(const PrintedRun& run, reports::RunReport* report) {
+  const std::optional<Signature> signature = NamingSignature(run);
+  if (!signature || run.verdict.undecided()) return;
+  report->fingerprint = FingerprintOf(*signature);
+  reports::ReportFailure& failure = report->failure.emplace();
+  FillSignature(*signature, &failure);
+  failure.directory = run.saved;
+  if (run.scenario.capsule && run.scenario.capsule->shrunk_from) {
+    const ShrunkFrom& from = *run.scenario.capsule->shrunk_from;
+    failure.shrunk_from = {SeedText(from.seed), from.operations, from.faults,
+                           from.complete};
+  }
+  const Violation* const violation = run.verdict.principal();
+  if (violation == nullptr) {
+    failure.guarantee = "the run shows " + run.verdict.expected;
+    failure.summary = "it did not appear";
+    return;
+  }
+  failure.guarantee = GuaranteeOf(*violation);
+  failure.summary = SummaryOf(run.judged(), *violation);
+  failure.from_ns = violation->time.from_ns;
+  failure.to_ns = violation->time.to_ns;
+  if (violation->node != kNoNode) failure.node = NodeName(violation->node);
+  if (const Halt* const halt = violation->Get<Halt>())
+    failure.stack = halt->stack;
+  if (run.verdict.passed() && violation->id != run.verdict.expected)
+    failure.permission = PermissionOf(run.scenario, *violation);
+}
+
+// The messages and log lines that led to the violation. Empty unless the
+// simulator understands the system's wire protocol.
+reports::ReportSequence MessageSequenceOf(const JudgedRun& run) {
+  if (run.result.history.message_log().messages.empty()) return {};
+  // Where the diagram ends if no message proves a violation.
+  std::optional<Nanos> until;
+  if (run.verdict.recovery == Recovery::kFailed) until = kNever;
+  if (!run.result.halts.empty()) until = run.result.halts[0].at;
+  return reports::SequenceOf(
+      run.result.history,
+      run.verdict.principal() != nullptr ? AnomalyToTell(run.verdict) : nullptr,
+      until);
 }
 
 }  // namespace
 
-reports::ReportSequence SequenceOf(const PrintedRun& run) {
-  if (run.result.history.message_log().messages.empty()) return {};
-  const std::optional<Incident> incident = IncidentOf(run.judged());
-  return reports::SequenceOf(run.result.history,
-                             incident ? incident->finding : nullptr,
-                             EndOfSequence(run));
+const Causes* PrintedRun::tested_causes() const {
+  if (causes == nullptr) return nullptr;
+  const bool any =
+      causes->runs > 0 || (!causes->faults.empty() && causes->minimal()) ||
+      std::ranges::none_of(result.ledger.entries(), &LedgerEntry::fired);
+  return any ? causes : nullptr;
+}
+
+void FillTimeline(const JudgedRun& run, reports::RunReport* report) {
+  reports::FillFromHistory(run.result.history, report);
+  if (!TraitsOf(run.scenario).transparent) {
+    // These numbers only order the leaders. The nodes know nothing of them.
+    for (reports::ReportRole& role : report->roles) role.term = 0;
+  }
+  MarkHalts(run, report);
+  for (std::size_t i = 0; i < report->faults.size(); ++i) {
+    for (const NodeId node : run.result.ledger.entries()[i].nodes) {
+      const std::int32_t place = PlaceOfNode(*report, NodeName(node));
+      if (place != reports::kNoPlace) report->faults[i].nodes.push_back(place);
+    }
+  }
+  report->sequence = MessageSequenceOf(run);
 }
 
 std::string DesignLine(const Scenario& s) {
@@ -256,30 +425,18 @@ reports::RunReport BriefReportOf(const PrintedRun& run) {
   FillShards(run.result, &report);
   FillMembers(run.result, &report);
   FillNodeCurves(run, &report);
+  reports::FillLoad(run.result.history, &report);
+  FillOutages(run.result, &report);
   FillVerdict(run, &report);
+  AddOutageLines(run.judged(), &report);
+  FillFailure(run, &report);
+  if (!report.failure || !HasTargetFailure(run.verdict)) return report;
+  FillTimeline(run.judged(), &report);
+  if (const Causes* const causes = run.tested_causes())
+    FillCauses(run.judged(), *causes, &report);
+  FillStories(run.judged(), &report);
+  FillLogExcerpt(run.result, EndOfStory(run.verdict), &report);
   return report;
-}
-
-std::string RunText(const PrintedRun& run, const reports::Style& style) {
-  const reports::RunReport report = BriefReportOf(run);
-  std::string text =
-      reports::RunText({report, run.result.history, run.verdict.checks},
-                       {.ledger = run.ledger, .verbose = run.verbose}, style);
-  if (report.failing() == nullptr) return text;
-  const std::string sections =
-      reports::SectionsText(SequenceOf(run).sections, style);
-  if (sections.empty()) return text;
-  text.erase(text.find_last_not_of('\n') + 1);
-  return absl::StrCat(text, "\n", sections, "\n");
-}
-
-std::string RunEnding(const PrintedRun& run, const reports::Style& style) {
-  return reports::RunEnding(BriefReportOf(run), style);
-}
-
-std::string RunJson(const PrintedRun& run) {
-  const reports::RunReport report = BriefReportOf(run);
-  return reports::RunJson({report, run.result.history, run.verdict.checks});
 }
 
 }  // namespace wringer::sim

@@ -1,5 +1,4 @@
-// Prints a checked run as text and as JSON. This file fills in a RunReport, and
-// reports/render formats it.
+// Fills in the RunReport of a judged run. reports/render formats it.
 #ifndef WR_SIM_EXPLAIN_REPORT_PRINT_RUN_H_
 #define WR_SIM_EXPLAIN_REPORT_PRINT_RUN_H_
 
@@ -10,11 +9,11 @@
 #include "reports/render/style.h"
 #include "reports/report/figures.h"
 #include "reports/report/run_report.h"
-#include "sim/verdict/judged_run.h"
-#include "sim/explain/report/exit_code.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
+#include "sim/verdict/exit_code.h"
 #include "sim/verdict/judge.h"
+#include "sim/verdict/judged_run.h"
 
 namespace wringer::sim {
 struct Causes;  // sim/triage/causes.h
@@ -27,35 +26,31 @@ struct PrintedRun {
   const RunResult& result;
   const Verdict& verdict;
   std::string path;    // path of the scenario
-  std::string replay;  // the replay line
+  std::string replay;  // the command that repeats this run
   std::int64_t real_ns = 0;
-  bool ledger = false;
-  bool verbose = false;
-  // Of IncidentOf; only pages need them. Null: no experiments were made.
-  const Causes* causes = nullptr;
+  const Causes* causes = nullptr;  // null: no experiments were made
+  // The directory of the saved failure, with report.html in it; may be empty.
+  std::string saved{};
 
   JudgedRun judged() const { return {scenario, result, verdict}; }
+  // `causes`, or null if no experiment has shown anything.
+  const Causes* tested_causes() const;
 };
 
 // "3 nodes, raft, WAL group commit (2 ms), 8 clients".
 std::string DesignLine(const Scenario& scenario);
-// Fills the part of a RunReport that text and JSON output need. An HTML page
-// also needs the slower part in sim/explain/report/run_report_of.h.
+// Fills the part of a RunReport that needs no rerun. For the rest, see
+// sim/explain/report/run_report_of.h.
 reports::RunReport BriefReportOf(const PrintedRun& run);
-// See reports/render/run_text.h.
-std::string RunText(const PrintedRun& run, const reports::Style& style);
-std::string RunEnding(const PrintedRun& run, const reports::Style& style);
-std::string RunJson(const PrintedRun& run);
+// Adds the operations, and the roles of the nodes. BriefReportOf does so only
+// for a report with a story.
+void FillTimeline(const JudgedRun& run, reports::RunReport* report);
 using reports::DigestText;
 
 inline ExitCode ExitCodeOf(const Verdict& verdict) {
   if (verdict.passed()) return kHeld;
   return verdict.undecided() ? kInconclusive : kFinding;
 }
-
-// The messages and log lines that led to the run's violation. Empty unless the
-// simulator understands the system's wire protocol.
-reports::ReportSequence SequenceOf(const PrintedRun& run);
 
 }  // namespace wringer::sim
 

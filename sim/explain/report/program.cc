@@ -47,10 +47,6 @@ std::string BuildLine() {
                       ")");
 }
 
-std::string SeedText(std::uint64_t seed) {
-  return absl::StrFormat("0x%x", seed);
-}
-
 std::optional<std::uint64_t> ParseSeed(Slice text) {
   std::uint64_t seed = 0;
   const bool hex =

@@ -11,6 +11,7 @@
 #include "engine/base/slice.h"
 #include "engine/settings/shell_quoted.h"
 #include "reports/report/figures.h"
+#include "sim/scenario/source.h"
 
 namespace wringer::sim {
 
@@ -29,8 +30,6 @@ const BuildInfo& Build();
 // "wringer 0.1.0 (1a2b3c4 gcc 12.2.0)".
 std::string BuildLine();
 
-// "0x2f9c41d7".
-std::string SeedText(std::uint64_t seed);
 // Parses a decimal or 0x... number. Returns nullopt if `text` is not a 64-bit
 // number.
 std::optional<std::uint64_t> ParseSeed(Slice text);

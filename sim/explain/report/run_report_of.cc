@@ -8,15 +8,13 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
-#include "reports/history/describe.h"
+#include "reports/history/utf8.h"
 #include "reports/report/check_labels.h"
 #include "reports/report/from_history.h"
 #include "sim/explain/oracle_words.h"
-#include "sim/explain/report/cause_words.h"
 #include "sim/explain/report/node_logs.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/report/settings.h"
@@ -27,6 +25,7 @@
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
+#include "sim/triage/rerun.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::sim {
@@ -42,32 +41,6 @@ using reports::ReportStory;
 using reports::RunReport;
 
 constexpr std::size_t kMaxKeptLogLines = 12;  // in a story
-
-// Describes what the fault changed, or why it changed nothing.
-std::string OutcomeText(const LedgerEntry& entry) {
-  if (!entry.fired) return "did not fire";
-  if (!entry.effect.masked.empty() && entry.effect.count == 0) {
-    return entry.effect.masked;
-  }
-  if (entry.effect.count == 0) return "no effect";
-  return entry.effect.text;
-}
-
-// Adds the details of faults that only the page shows.
-void DescribeFaults(const Ledger& ledger, RunReport* report) {
-  for (std::size_t i = 0; i < ledger.entries().size(); ++i) {
-    const LedgerEntry& entry = ledger.entries()[i];
-    reports::ReportFault& fault = report->faults[i];
-    FaultWords words = WordsFor(entry);
-    fault.title = std::move(words.title);
-    fault.past = std::move(words.past);
-    for (const NodeId node : entry.nodes) {
-      const std::int32_t place = PlaceOfNode(*report, NodeName(node));
-      if (place != reports::kNoPlace) fault.nodes.push_back(place);
-    }
-    fault.outcome = OutcomeText(entry);
-  }
-}
 
 ReportCheck::Result ResultOf(CheckStatus status) {
   switch (status) {
@@ -121,51 +94,19 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
          .expected = IsWaived(verdict, id),
          .summary = DatedFindingText(finding),
          .proof = {absl::StrCat(
-             "Violated property: ", GuaranteeOf(finding.rule), ".")}});
+             "Violated property: ",
+             Info(*FindRule(RuleKind::kOracle, finding.rule)).guarantee,
+             ".")}});
   }
   for (const reports::VerdictLine& line : report->lines) {
-    if (line.of_oracle) continue;
+    if (line.kind == reports::VerdictLine::kOracle) continue;
     ReportCheck& one = report->checks.emplace_back();
-    one.name = line.name;
+    one.name = line.sign == LineSign::kNeutral ? line.label() : line.name;
     one.summary = line.text;
     one.result = line.sign == LineSign::kViolated  ? ReportCheck::kViolated
                  : line.sign == LineSign::kWarning ? ReportCheck::kUndecided
                  : line.sign == LineSign::kNeutral ? ReportCheck::kNoted
                                                    : ReportCheck::kHolds;
-  }
-}
-
-Nanos RestartAfter(const reports::History& history, const Halt& halt) {
-  for (const reports::NodeEvent& event : history.node_events()) {
-    if (event.ns >= halt.at && event.kind == reports::NodeEventKind::kDown &&
-        history.name(event.node) == NodeName(halt.node)) {
-      return event.ns;
-    }
-  }
-  return reports::kNeverNs;
-}
-
-// A halted node takes no part in its group, whatever its last role was. A node
-// with several replicas keeps its roles, because the others go on.
-void MarkHalts(const PrintedRun& run, RunReport* report) {
-  if (TraitsOf(run.scenario).sharded) return;
-  std::vector<reports::ReportRole>& roles = report->roles;
-  for (const Halt& halt : run.result.halts) {
-    const std::int32_t node = PlaceOfNode(*report, NodeName(halt.node));
-    auto role = absl::c_find_if(roles, [&](const reports::ReportRole& one) {
-      return one.node == node && one.from_ns <= halt.at && halt.at < one.to_ns;
-    });
-    const Nanos restart = RestartAfter(run.result.history, halt);
-    if (role == roles.end() || restart == halt.at) continue;
-    if (role->from_ns < halt.at) {
-      const reports::ReportRole rest{node, halt.at, role->to_ns, ""};
-      role->to_ns = halt.at;
-      role = roles.insert(role + 1, rest);
-    }
-    for (; role != roles.end() && role->node == node && role->from_ns < restart;
-         ++role) {
-      *role = {node, role->from_ns, role->to_ns, "halted"};
-    }
   }
 }
 
@@ -179,7 +120,7 @@ std::string WhatWasDone(const RunReport& report) {
     failed += bucket.failed;
     unknown += bucket.unknown;
   }
-  std::string out = absl::StrCat(
+  return absl::StrCat(
       Plural(report.clients, "client"), " issued ",
       Plural(ok + failed + unknown, "operation"), " in ",
       DurationText(report.load_to_ns), ": ",
@@ -187,10 +128,6 @@ std::string WhatWasDone(const RunReport& report) {
           ? "all succeeded."
           : absl::StrCat(CountText(ok), " succeeded, ", CountText(failed),
                          " failed, ", CountText(unknown), " got no response."));
-  if (report.failing() != nullptr) {
-    absl::StrAppend(&out, " ", Capital(report.failing()->summary), ".");
-  }
-  return out;
 }
 
 // Returns a note if the record of background work reached its limit, else "".
@@ -202,9 +139,8 @@ std::string LeftOut(const RunReport& report) {
 
 // Returns the log entries of the writes that the stories explain; none in a
 // model without a log.
-std::vector<CopyRecorder::Entry> EntriesOf(const PrintedRun& run,
-                                           const Incident& incident) {
-  const auto findings = FindingsToTell(run.verdict, incident);
+std::vector<CopyRecorder::Entry> EntriesOf(const PrintedRun& run) {
+  const auto findings = FindingsToTell(run.verdict);
   if (findings.empty()) return {};
   const RunResult& result = run.result;
   const Streams streams(result);
@@ -253,7 +189,7 @@ const ReportFault* FaultToPlay(const PrintedRun& run, const RunReport& report,
 }
 
 // Returns the time window that the page animates: the first story, else the
-// time after a fault, else the slowest part. To keep the page small, only the
+// time after a fault, else the longest outage. To keep the page small, only the
 // end of a long window is used.
 std::pair<Nanos, Nanos> SceneWindow(const PrintedRun& run,
                                     const RunReport& report, Slice wanted) {
@@ -269,9 +205,10 @@ std::pair<Nanos, Nanos> SceneWindow(const PrintedRun& run,
   } else if (fault != nullptr) {
     from = fault->from_ns;
     to = from + kWithoutStory;
-  } else if (const auto slow = SlowPartsOf(run, report); !slow.empty()) {
-    from = slow[0].from_ns;
-    to = slow[0].to_ns;
+  } else if (!report.outages.empty()) {
+    const reports::ReportEvidence wait = *LongestWaitOf(report);
+    from = wait.from_ns;
+    to = wait.to_ns;
   }
   const Nanos longest =
       report.end_ns /
@@ -296,47 +233,64 @@ std::string ScenarioToSend(const PrintedRun& run) {
   return DumpScenario(scenario, run.result.seed);
 }
 
-std::string TerminalText(const PrintedRun& run) {
-  // Omit real time, so that equal runs give equal pages.
-  PrintedRun still = run;
-  still.real_ns = 0;
-  still.ledger = true;
-  const reports::Style style{.color = false, .ascii = false, .width = 100};
-  return absl::StrCat(RunText(still, style), RunEnding(still, style));
+// The programs under test and their host, as far as a capsule records them, and
+// the versions that they have logged.
+std::vector<std::string> EnvironmentOf(const PrintedRun& run) {
+  constexpr std::size_t kMaxPrograms = 6;
+  constexpr std::size_t kMaxLogLines = 3;
+  std::vector<std::string> lines;
+  if (const auto& host = run.scenario.host) {
+    lines.push_back("Host: " + host->machine);
+    for (const std::string& file : host->files) {
+      const std::size_t space = file.find(' ');
+      const bool tested =
+          absl::StrContains(file, "bin/") ||
+          (absl::StrContains(file, " /project/") &&
+           !file.starts_with("missing") && !file.ends_with("/"));
+      if (!tested || lines.size() > kMaxPrograms) continue;
+      lines.push_back(absl::StrCat("Program: ", file.substr(space + 1),
+                                   " (hash ", file.substr(0, space), ")"));
+    }
+  }
+  std::set<Slice> shown;
+  for (const LogEntry& entry : run.result.log.entries()) {
+    if (shown.size() < kMaxLogLines && absl::StrContains(entry.pattern, '#') &&
+        absl::StrContains(absl::AsciiStrToLower(entry.pattern), "version") &&
+        shown.insert(entry.pattern).second) {
+      lines.push_back("Logged: " + reports::PrintableText(entry.text));
+    }
+  }
+  return lines;
+}
+
+// Sets `what` of a report that has nothing else to say at its top.
+void DescribeLoad(RunReport* report) {
+  report->what = WhatWasDone(*report);
+  if (!report->outages.empty()) {
+    const reports::ReportEvidence wait = *LongestWaitOf(*report);
+    absl::StrAppend(&report->what, " ", wait.text,
+                    wait.detail.empty() ? "" : " ", wait.detail);
+  }
 }
 
 }  // namespace
 
 Reporter::Reporter(const PrintedRun& run, Slice fault)
-    : run_(run),
-      incident_(IncidentOf(run.judged())),
-      report_(BriefReportOf(run)) {
-  report_.load_to_ns = run_.result.load_ended;
-  report_.clients = static_cast<std::uint32_t>(run_.scenario.workload.clients);
+    : run_(run), report_(BriefReportOf(run)) {
+  const JudgedRun judged = run_.judged();
+  if (report_.stories.empty()) FillTimeline(judged, &report_);
   report_.messages_sent = run_.result.metrics.network.messages;
-  reports::FillFromHistory(run_.result.history, &report_);
-  if (!TraitsOf(run_.scenario).transparent) {
-    // These numbers only order the leaders. The nodes know nothing of them.
-    for (reports::ReportRole& role : report_.roles) role.term = 0;
-  }
   report_.pace = PaceOf(run_, report_.bucket_ns);
-  DescribeFaults(run_.result.ledger, &report_);
   FillChecks(run_, &report_);
-  MarkHalts(run_, &report_);
   const Recorders& recorders = SystemOf(run_.scenario).recorders();
   std::vector<CopyRecorder::Entry> entries;
   story_ = std::make_unique<StoryRecorder>();
-  if (incident_) {
-    const JudgedRun judged = run_.judged();
-    const Causes causes = run_.causes != nullptr
-                              ? *run_.causes
-                              : FindCauses(judged, *incident_, {.runs = 0});
-    FillStories(judged, *incident_, causes, &report_);
-    report_.causes = ReportCausesOf(judged, *incident_, causes);
-    observations_.emplace(judged, *incident_, causes);
-    entries = EntriesOf(run_, *incident_);
+  if (!report_.stories.empty()) {
+    observations_.emplace(judged, run_.tested_causes());
+    details_.emplace(judged);
+    entries = EntriesOf(run_);
     story_ = recorders.NewStory(run_.scenario,
-                                StoryQuestionOf(judged, *incident_, causes));
+                                StoryQuestionOf(judged, run_.tested_causes()));
   }
   std::vector<NodeId> nodes;
   for (const std::string& name : report_.nodes) {
@@ -351,9 +305,18 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
                                          .to = report_.scene_to_ns + began});
 }
 
+std::vector<RunObserver*> Reporter::run_observers() {
+  std::vector<RunObserver*> all = {&*copies_, &*scene_, &*story_};
+  if (observations_) all.push_back(&*observations_);
+  if (details_) absl::c_copy(details_->observers(), std::back_inserter(all));
+  return all;
+}
+
 std::vector<env::Component> Reporter::TraceComponents() const {
   std::vector<env::Component> components;
   if (observations_) components = observations_->TraceComponents();
+  if (details_)
+    absl::c_copy(details_->TraceComponents(), std::back_inserter(components));
   components.push_back(env::Component::kStorage);
   components.push_back(env::Component::kNode);
   if (HostSystemOf(run_.scenario) != nullptr) {
@@ -364,6 +327,7 @@ std::vector<env::Component> Reporter::TraceComponents() const {
 
 void Reporter::OnTrace(const TraceLine& line) {
   if (observations_) observations_->OnTrace(line);
+  if (details_) details_->OnTrace(line);
   copies_->OnTrace(line);
   AddLogLine(line, &report_);
   const bool state = line.word == kStateWord;
@@ -379,64 +343,50 @@ void Reporter::OnTrace(const TraceLine& line) {
   };
   if (line.detail == "leader" && absl::c_any_of(story.steps, tells_it)) return;
   if (told_.size() == kMaxKeptLogLines) told_.erase(told_.begin());
-  told_.push_back(
-      {.at_ns = line.at,
-       .text = absl::StrCat(NodeName(line.node), state ? " is " : " ",
-                            line.detail, ".")});
+  told_.push_back({.at_ns = line.at,
+                   .text = absl::StrCat(NodeName(line.node),
+                                        state ? " is " : " ", line.detail, "."),
+                   .source = ReportStep::kBackground});
+}
+
+void Reporter::AddRecorded() {
+  MarkNewLines(run_.result, &report_);
+  ShortenLog(&report_);
+  report_.works = copies_->TakeWorks();
+  report_.scene = scene_->Take(run_.result.load_began);
+  if (report_.stories.empty()) return;
+  report_.causes.observations = observations_->Observations();
+  report_.details = details_->Details();
+  std::vector<ReportStep>& steps = report_.stories[0].steps;
+  steps.insert(steps.begin(), told_.begin(), told_.end());
+  std::ranges::stable_sort(steps, {}, &ReportStep::at_ns);
+  for (std::size_t i = 0; i < report_.stories.size(); ++i) {
+    report_.stories[i].copies = copies_->CopiesOf(i);
+  }
+  CompleteStory(run_.judged(), story_->Account(run_.result.history), &report_);
 }
 
 RunReport Reporter::Finish(bool repeated) {
-  if (!repeated) report_.log.clear();
-  if (repeated && observations_) {
-    report_.causes.observations = observations_->Observations();
-    for (reports::ReportLogLine& line : report_.log) {
-      line.is_new = line.kind == reports::ReportLogLine::kOutput &&
-                    observations_->IsNewLine(line.text);
-    }
-  }
-  ShortenLog(&report_);
-  if (repeated && !told_.empty()) {
-    std::vector<ReportStep>& steps = report_.stories[0].steps;
-    steps.insert(steps.begin(), told_.begin(), told_.end());
-    absl::c_stable_sort(steps, [](const ReportStep& a, const ReportStep& b) {
-      return a.at_ns < b.at_ns;
-    });
-  }
   if (repeated) {
-    for (std::size_t i = 0; i < report_.stories.size(); ++i) {
-      report_.stories[i].copies = copies_->CopiesOf(i);
-    }
-    report_.works = copies_->TakeWorks();
-    report_.scene = scene_->Take(run_.result.load_began);
-  }
-  if (incident_) {
-    CompleteStory(
-        run_.judged(), *incident_,
-        repeated ? story_->Account(run_.result.history) : NodeAccount(),
-        &report_);
+    AddRecorded();
+  } else {
+    report_.log.clear();
   }
   report_.settings = SettingsOf(run_.scenario);
   report_.scenario_text = ScenarioToSend(run_);
-  report_.head = Headline(run_);
-  report_.sequence = SequenceOf(run_);
+  report_.environment = EnvironmentOf(run_);
+  // A page with a sequence diagram has the whole proof below its top.
   const bool has_charts = report_.sequence.rows.empty();
-  if (!has_charts) report_.what = report_.why = "";
-  if (report_.what.empty()) report_.what = WhatWasDone(report_);
+  if (report_.what.empty() || !has_charts) DescribeLoad(&report_);
+  if (report_.why.empty() && !report_.stuck_because.empty() &&
+      report_.verdict != reports::ReportVerdict::kFail)
+    report_.why = Capital(report_.stuck_because + ".");
   report_.left_out = LeftOut(report_);
-  const bool passed = report_.verdict == reports::ReportVerdict::kPass;
-  if (passed && report_.stories.empty() && has_charts) {
-    auto slow = SlowPartsOf(run_, report_);
-    if (!slow.empty()) {
-      absl::StrAppend(&report_.what, " ", slow[0].text);
-      report_.why = slow[0].detail;
-    }
-    if (!report_.stuck_because.empty()) {
-      report_.why = Capital(absl::StrCat(report_.stuck_because, "."));
-    }
-    report_.evidence = EvidenceFor(run_, report_, std::move(slow), repeated);
-    report_.limits = LimitsOf(run_);
+  if (report_.verdict == reports::ReportVerdict::kPass &&
+      report_.stories.empty() && has_charts) {
+    report_.evidence = EvidenceFor(run_.judged(), report_, repeated);
+    report_.limits = LimitsOf(run_.path);
   }
-  report_.text = TerminalText(run_);
   return std::move(report_);
 }
 
@@ -445,7 +395,6 @@ RunReport RunReportOf(const PrintedRun& run, Slice fault) {
   // A run that exceeded its time limit is not repeated.
   if (run.result.end == RunEnd::kWallLimit) return reporter.Finish(false);
   RunOptions options;
-  options.seed = run.result.seed;
   if (run.result.end == RunEnd::kStopped) {
     options.until = run.result.ended - run.result.load_began;
   }
@@ -454,8 +403,7 @@ RunReport RunReportOf(const PrintedRun& run, Slice fault) {
   options.trace_sink = [&reporter](const TraceLine& line) {
     reporter.OnTrace(line);
   };
-  const auto again = Run(run.scenario, options);
-  return reporter.Finish(again.ok() && again->digest == run.result.digest);
+  return reporter.Finish(Repeat(run.judged(), options).value_or(false));
 }
 
 }  // namespace wringer::sim

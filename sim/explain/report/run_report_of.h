@@ -1,5 +1,5 @@
-// Fills in a whole RunReport for the HTML page of a run. Text and JSON need
-// only the part that BriefReportOf in sim/explain/report/print_run.h fills in.
+// Completes a RunReport with what a rerun records: what the nodes did, their
+// logs, and the animation. BriefReportOf fills in the rest.
 #ifndef WR_SIM_EXPLAIN_REPORT_RUN_REPORT_OF_H_
 #define WR_SIM_EXPLAIN_REPORT_RUN_REPORT_OF_H_
 
@@ -8,7 +8,7 @@
 
 #include "engine/base/slice.h"
 #include "reports/report/run_report.h"
-#include "sim/explain/incident.h"
+#include "sim/explain/report/node_details.h"
 #include "sim/explain/report/observations.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/harness/record/recorders.h"
@@ -24,8 +24,7 @@ reports::RunReport RunReportOf(const PrintedRun& run, Slice fault = "");
 //   Reporter reporter(run);
 //   options.run_observers = reporter.run_observers();
 //   options.trace_sink = ... reporter.OnTrace(line) ...
-//   again = Run(scenario, options);
-//   report = reporter.Finish(again.digest == result.digest);
+//   report = reporter.Finish(*Repeat(run.judged(), options));
 class Reporter {
  public:
   // The objects that `run` points to must outlive the reporter. For a run
@@ -33,11 +32,7 @@ class Reporter {
   // id of this fault; if no id matches, the reporter chooses a fault.
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
-  std::vector<RunObserver*> run_observers() {
-    std::vector<RunObserver*> all = {&*copies_, &*scene_, &*story_};
-    if (observations_) all.push_back(&*observations_);
-    return all;
-  }
+  std::vector<RunObserver*> run_observers();
   // The components whose trace OnTrace needs.
   std::vector<env::Component> TraceComponents() const;
   void OnTrace(const TraceLine& line);
@@ -47,8 +42,9 @@ class Reporter {
   reports::RunReport Finish(bool repeated);
 
  private:
+  void AddRecorded();
+
   const PrintedRun run_;
-  const std::optional<Incident> incident_;
   reports::RunReport report_;
   // What nodes logged during the first story.
   std::vector<reports::ReportStep> told_;
@@ -56,6 +52,7 @@ class Reporter {
   std::unique_ptr<SceneRecorder> scene_;
   std::unique_ptr<StoryRecorder> story_;
   std::optional<ObservationRecorder> observations_;
+  std::optional<DetailRecorder> details_;
 };
 
 }  // namespace wringer::sim

@@ -14,9 +14,10 @@ namespace {
 using settings::Field;
 using settings::Table;
 
-constexpr Slice kElsewhere[] = {
-    "format", "system",  "name",       "about",  "tags",       "seed", "faults",
-    "expect", "capsule", "regression", "matrix", "deployment", "host"};
+constexpr Slice kElsewhere[] = {"format",     "system",     "name",   "about",
+                                "tags",       "seed",       "faults", "expect",
+                                "capsule",    "regression", "known",  "matrix",
+                                "deployment", "host"};
 
 // Returns the value as in TOML, but strings without quotes.
 std::string Plain(const std::optional<std::string>& text) {

@@ -7,14 +7,15 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "reports/history/describe.h"
 #include "reports/report/from_history.h"
 #include "reports/report/story.h"
 #include "sim/explain/oracle_words.h"
+#include "sim/explain/outages.h"
 #include "sim/explain/report/words.h"
 #include "sim/explain/story_question.h"
 #include "sim/explain/verdict_words.h"
+#include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
 namespace {
@@ -26,8 +27,8 @@ using reports::ReportStory;
 using reports::RunReport;
 
 constexpr std::size_t kMaxStories = 4;
-// If the budget has left more suspected faults, they are not worth numbering.
-constexpr std::size_t kMaxSuspects = 8;
+// Of the faults that no experiment has tested, the last ones become steps.
+constexpr std::size_t kMaxUntested = 5;
 constexpr std::size_t kOtherFaultsNamed = 5;
 // The least time before a broken rule that the picture shows.
 constexpr Nanos kBeforeViolation = 200 * kMillisecond;
@@ -67,36 +68,60 @@ void Insert(const std::vector<ReportStep>& steps, ReportStory* story) {
   }
 }
 
+std::string RuleSentence(Slice guarantee) {
+  return absl::StrCat("Violated property: ", guarantee, ".");
+}
+
+const RuleInfo& RuleOf(const Finding& finding) {
+  return Info(FindRule(RuleKind::kOracle, finding.rule).value());
+}
+
 ReportStep WrongStep(const Finding& finding, const RunReport& report) {
-  ReportStep step = StepOnNode(
-      report, finding.at, finding.node, Capital(FindingText(finding)) + ".",
-      absl::StrCat("Violated property: ", GuaranteeOf(finding.rule), "."));
+  ReportStep step = StepOnNode(report, finding.at, finding.node,
+                               Capital(FindingText(finding)) + ".",
+                               RuleSentence(RuleOf(finding).guarantee));
+  step.action = FindingText(finding);
   step.weight = ReportStep::kWrong;
   return step;
 }
 
-// The step of an incident that neither an oracle nor a client has seen.
-ReportStep OwnStep(const JudgedRun& run, const Incident& incident,
-                   const RunReport& report) {
-  NodeId node;
-  std::string text;
-  if (const Invariant* invariant = incident.invariant) {
-    const Invariant::Failure& failure = *invariant->failure;
-    node = failure.node;
-    if (failure.title.empty()) {
-      text =
-          absl::StrCat(node == kNoNode ? "The system" : NodeName(node),
-                       " found that \"", invariant->name, "\" does not hold");
-    } else {
-      text = node == kNoNode
-                 ? Capital(failure.title)
-                 : absl::StrCat("On ", NodeName(node), ", ", failure.title);
-    }
-    if (!failure.detail.empty()) absl::StrAppend(&text, ": ", failure.detail);
-  } else {
-    text = Capital(SummaryOf(run, *incident.violation));
+std::string InvariantText(const Invariant& invariant) {
+  const Invariant::Failure& failure = *invariant.failure;
+  const bool on_node = failure.node != kNoNode;
+  return absl::StrCat(
+      failure.title.empty()
+          ? absl::StrCat(on_node ? NodeName(failure.node) : "the system",
+                         " found that \"", invariant.name, "\" does not hold")
+      : on_node
+          ? absl::StrCat("on ", NodeName(failure.node), ", ", failure.title)
+          : failure.title,
+      failure.detail.empty() ? "" : ": ", failure.detail);
+}
+
+// The step of a violation that neither an oracle nor a client has seen.
+ReportStep OwnStep(const JudgedRun& run, const RunReport& report) {
+  const Violation& violation = *run.verdict.principal();
+  const reports::Interval& time = violation.time;
+  std::string text = report.failure->summary;
+  if (const Invariant* const invariant = violation.Get<Invariant>()) {
+    text = InvariantText(*invariant);
+  } else if (const Halt* const halt = violation.Get<Halt>()) {
+    text = absl::StrCat(NodeName(halt->node), ": ", halt->Reason());
+  } else if (Info(violation.rule).kind == RuleKind::kExpectation) {
+    // The headline has the measurement.
+    text = absl::StrCat(
+        "the limit is missed",
+        time.length() == 0
+            ? " over the whole load"
+            : " from " + reports::MomentText(time.from_ns) + " until now");
   }
-  ReportStep step = StepOnNode(report, incident.at, node, text + ".", "");
+  ReportStep step =
+      StepOnNode(report, time.to_ns, violation.node, Capital(text) + ".", "");
+  // In the terminal, the summary of this very run stands above the story.
+  const bool told = Info(violation.rule).kind == RuleKind::kLiveness &&
+                    violation.Get<Halt>() == nullptr &&
+                    !report.failure->shrunk_from;
+  step.action = told ? violation.id + " is reported" : std::move(text);
   step.weight = ReportStep::kWrong;
   return step;
 }
@@ -104,42 +129,59 @@ ReportStep OwnStep(const JudgedRun& run, const Incident& incident,
 ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
                      std::size_t place) {
   using Trigger = FaultTrigger::Kind;
+  // By ReportFault::Need.
+  constexpr const char* kNeeds[] = {
+      "fault", "needed fault", "suspected fault",
+      "fault that lost the write; others also lose writes"};
   const ReportFault& fault = report.faults[place];
   const LedgerEntry& entry = *ledger.Find(fault.id);
   const FaultTrigger& trigger = entry.fault.trigger;
-  std::string detail =
-      absl::StrCat(fault.need == ReportFault::kNeeded ? "Needed fault"
-                   : fault.need == ReportFault::kSuspected
-                       ? "Suspected fault"
-                       : "This fault lost the write, but other faults also "
-                         "lose writes. Fault",
-                   ", named \u201c", fault.id, "\u201d");
-  if (fault.to_ns > fault.from_ns) {
-    absl::StrAppend(&detail, ", until ", reports::MomentText(fault.to_ns));
+  const std::string until = fault.to_ns > fault.from_ns
+                                ? ", until " + reports::MomentText(fault.to_ns)
+                                : "";
+  const std::string action = absl::StrCat(
+      fault.title, entry.fired_in_boot ? " " + FiredText(entry) : "");
+  return {
+      .at_ns = fault.from_ns,
+      .text = Capital(action) + ".",
+      .detail = absl::StrCat(
+          Capital(kNeeds[fault.need]), ", named \u201c", fault.id, "\u201d",
+          until,
+          fault.outcome == fault.title ? "" : ". Effect: " + fault.outcome,
+          "."),
+      .fault = static_cast<std::int32_t>(place),
+      .reaction =
+          trigger.after == 0 && !entry.fired_in_boot &&
+          (trigger.kind == Trigger::kEvent || trigger.kind == Trigger::kRole),
+      .action = action,
+      .result = absl::StrCat(
+          kNeeds[fault.need],
+          entry.interrupted.empty() ? "" : ", at " + entry.interrupted, until)};
+}
+
+bool IsUntested(const ReportFault& fault) {
+  return fault.need == ReportFault::kSuspected ||
+         (fault.need == ReportFault::kNotTested && fault.effective() &&
+          !fault.is_heal());
+}
+
+// When the first of the last kMaxUntested faults before `until` fired, of those
+// that experiments have neither confirmed nor ruled out.
+Nanos FirstUntestedToTell(const RunReport& report, Nanos until) {
+  std::vector<Nanos> times;
+  for (const ReportFault& fault : report.faults) {
+    if (IsUntested(fault) && fault.from_ns <= until)
+      times.push_back(fault.from_ns);
   }
-  if (fault.outcome != fault.title) {
-    absl::StrAppend(&detail, ". Effect: ", fault.outcome);
-  }
-  return {.at_ns = fault.from_ns,
-          .text = absl::StrCat(
-              Capital(fault.title),
-              entry.fired_in_boot ? " " + FiredText(entry) : "", "."),
-          .detail = detail + ".",
-          .fault = static_cast<std::int32_t>(place),
-          .reaction = trigger.after == 0 && !entry.fired_in_boot &&
-                      (trigger.kind == Trigger::kEvent ||
-                       trigger.kind == Trigger::kRole)};
+  absl::c_sort(times);
+  return times.size() <= kMaxUntested ? 0 : times[times.size() - kMaxUntested];
 }
 
 // The experiments are about the first story. The others get only the needed
 // faults of their own time. `lost` is the write of the first story, if traced.
 void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
-               const std::optional<LostValue>& lost, ReportStory* story) {
-  const auto count = [&report](ReportFault::Need need) {
-    return std::size_t(
-        std::ranges::count(report.faults, need, &ReportFault::need));
-  };
-  const bool suspects = count(ReportFault::kSuspected) <= kMaxSuspects;
+               const LostValue* lost, ReportStory* story) {
+  const Nanos untested_from = FirstUntestedToTell(report, story->to_ns);
   std::vector<ReportStep> steps;
   std::vector<std::string> others;
   for (std::size_t i = 0; i < report.faults.size(); ++i) {
@@ -147,7 +189,8 @@ void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
     const bool then =
         fault.from_ns <= story->to_ns && fault.to_ns >= story->from_ns;
     const bool cause = fault.need == ReportFault::kNeeded ||
-                       (fault.need == ReportFault::kSuspected && suspects);
+                       (IsUntested(fault) && fault.from_ns >= untested_from &&
+                        fault.from_ns <= story->to_ns);
     const bool lost_it =
         first && lost && fault.effective() && fault.from_ns == lost->at &&
         InfoOf(ledger.Find(fault.id)->fault.kind).causes >= NodeState::kCrashed;
@@ -167,138 +210,131 @@ void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
   story->other_faults = absl::StrJoin(others, "; ");
 }
 
-void MarkFaults(const Causes& causes, RunReport* report) {
-  for (ReportFault& fault : report->faults) {
-    if (!fault.fired() || fault.kind == "heal") continue;
-    const CausingFault* cause = causes.Find(fault.id);
-    fault.need = cause == nullptr ? ReportFault::kNotNeeded
-                 : cause->proven  ? ReportFault::kNeeded
-                                  : ReportFault::kSuspected;
-  }
-}
-
-// The story of an incident that no client has seen, without its faults.
-ReportStory StoryOfNodes(const JudgedRun& run, const Incident& incident,
-                         const RunReport& report) {
+// The story of a violation that no client has seen, without its steps.
+ReportStory StoryOfNodes(const JudgedRun& run) {
+  const Violation& violation = *run.verdict.principal();
+  const reports::Interval& time = violation.time;
   ReportStory story;
   story.title = "What happened";
-  story.kind = incident.id.substr(incident.id.find('/') + 1);
-  story.to_ns = incident.at;
+  story.kind = violation.id.substr(violation.id.find('/') + 1);
+  story.to_ns = time.to_ns;
   story.from_ns = std::max<Nanos>(
-      0, incident.waited_from.value_or(incident.at - kBeforeViolation));
-  if (incident.of_oracle != nullptr) return story;
-  const Invariant* const invariant = incident.invariant;
-  if (invariant == nullptr) {
-    story.rule = Capital(
-        absl::StrCat(Info(incident.violation->result.rule).guarantee, "."));
-  } else if (invariant->failure->title.empty()) {
-    story.rule =
-        absl::StrCat("The assertion \"", invariant->name, "\" must hold.");
-  } else {
-    story.rule = Capital(invariant->name + ".");
-  }
-  story.steps.push_back(OwnStep(run, incident, report));
+      0, time.length() > 0 ? time.from_ns : time.to_ns - kBeforeViolation);
   return story;
+}
+
+// The mistake of a node that an oracle saw before the violation; may be empty.
+std::string EarlierMistake(const JudgedRun& run) {
+  for (const Finding* finding : WrongStepsOf(run)) {
+    // The headline has said it, and what follows it is no cause.
+    if (IsPrincipal(run.verdict, *finding)) break;
+    const Slice cause = RuleOf(*finding).cause;
+    if (!cause.empty())
+      return absl::StrCat(NodeName(finding->node), " ", cause, ".");
+  }
+  return "";
+}
+
+// What the run itself shows of the cause; may be empty.
+std::string ObservedCause(const JudgedRun& run) {
+  const Violation& violation = *run.verdict.principal();
+  if (const auto time = UnservedTimeOf(run.result, violation))
+    return OutageFacts(run, *time);
+  if (const LostValue* const lost = violation.lost_value())
+    return absl::StrCat("On ", NodeName(lost->node), ", ", lost->Text());
+  if (std::string mistake = EarlierMistake(run); !mistake.empty())
+    return mistake;
+  if (const auto* lost = LossBehind(run.verdict, violation))
+    return absl::StrCat("Lost: ", lost->summary, ".");
+  const reports::Finding* const anomaly = AnomalyToTell(run.verdict);
+  return anomaly == nullptr ? "" : reports::ReasonOf(*anomaly);
 }
 
 }  // namespace
 
-std::vector<const reports::Finding*> FindingsToTell(const Verdict& verdict,
-                                                    const Incident& incident) {
-  if (incident.finding == nullptr) return {};
-  std::vector<const reports::Finding*> out = {incident.finding};
+std::vector<const reports::Finding*> FindingsToTell(const Verdict& verdict) {
+  const reports::Finding* const first = AnomalyToTell(verdict);
+  if (first == nullptr) return {};
+  std::vector<const reports::Finding*> out = {first};
   for (const reports::CheckResult& check : verdict.checks) {
-    const auto is_main = [&](const auto& one) { return &one == out[0]; };
-    if (absl::c_none_of(check.findings, is_main)) continue;
     for (const reports::Finding& finding : check.findings) {
       const bool told = absl::c_any_of(out, [&](const reports::Finding* other) {
         return other->key == finding.key;
       });
-      if (!told && out.size() < kMaxStories) out.push_back(&finding);
+      if (!told && finding.kind == first->kind && out.size() < kMaxStories)
+        out.push_back(&finding);
     }
   }
   return out;
 }
 
-void FillStories(const JudgedRun& run, const Incident& incident,
-                 const Causes& causes, RunReport* report) {
+void FillStories(const JudgedRun& run, RunReport* report) {
   const reports::History& history = run.result.history;
-  MarkFaults(causes, report);
-  for (const auto* finding : FindingsToTell(run.verdict, incident)) {
+  const Violation& violation = *run.verdict.principal();
+  const auto findings = FindingsToTell(run.verdict);
+  for (const reports::Finding* finding : findings) {
     report->stories.push_back(reports::StoryOf(history, *finding, *report));
   }
+  if (findings.empty()) report->stories.push_back(StoryOfNodes(run));
   std::vector<ReportStep> wrong;
-  for (const Finding* finding : WrongStepsOf(run.result, incident)) {
+  for (const Finding* finding : WrongStepsOf(run)) {
     wrong.push_back(WrongStep(*finding, *report));
   }
-  if (incident.finding == nullptr) {
-    report->stories.push_back(StoryOfNodes(run, incident, *report));
-  } else if (incident.invariant != nullptr) {
-    wrong.push_back(OwnStep(run, incident, *report));
+  if (violation.anomaly() == nullptr && violation.Get<Finding>() == nullptr) {
+    wrong.push_back(OwnStep(run, *report));
   }
   ReportStory& first = report->stories[0];
   Insert(wrong, &first);
   for (ReportStory& story : report->stories) {
-    AddFaults(run.result.ledger, *report, &story == &first, incident.lost_value,
-              &story);
+    // Otherwise the checker's own sentence is the more exact one.
+    if (findings.empty() || findings[0] != violation.anomaly() ||
+        violation.id == kLostAckId)
+      story.rule = RuleSentence(report->failure->guarantee);
+    AddFaults(run.result.ledger, *report, &story == &first,
+              violation.lost_value(), &story);
   }
-  if (incident.finding != nullptr) {
-    report->what =
-        reports::WhatWasSeen(history, *incident.finding, report->clients);
+  report->why = ObservedCause(run);
+  if (!findings.empty()) {
+    report->what = reports::WhatWasSeen(history, *findings[0], report->clients);
     return;
   }
   Insert(reports::LeaderSteps(*report, first.from_ns, first.to_ns), &first);
-  report->what = incident.of_oracle != nullptr
-                     ? WrongStep(*incident.of_oracle, *report).text
-                     : OwnStep(run, incident, *report).text;
+  const std::string summary = Capital(report->failure->summary);
+  if (summary != report->headline && violation.Get<Halt>() == nullptr)
+    report->what = summary + ".";
 }
 
-std::string CauseSeen(const RunResult& result, const Incident& incident,
-                      const NodeAccount& account) {
-  if (!account.why.empty()) return account.why;
-  for (const Finding* finding : WrongStepsOf(result, incident)) {
-    // The headline has said it, and what follows it is no cause.
-    if (finding == incident.of_oracle) break;
-    const Slice cause =
-        Info(FindRule(RuleKind::kOracle, finding->rule).value()).cause;
-    if (cause.empty()) continue;
-    return absl::StrCat(NodeName(finding->node), " ", cause, ".");
-  }
-  return "";
-}
-
-void CompleteStory(const JudgedRun& run, const Incident& incident,
-                   const NodeAccount& account, RunReport* report) {
+void CompleteStory(const JudgedRun& run, const NodeAccount& account,
+                   RunReport* report) {
   ReportStory& story = report->stories[0];
-  const std::string seen = CauseSeen(run.result, incident, account);
+  const std::string seen =
+      account.why.empty() ? EarlierMistake(run) : account.why;
   const std::string lack = reports::CauseOf(story, *report, seen.empty());
-  report->why =
+  const std::string inside =
       absl::StrCat(seen, seen.empty() || lack.empty() ? "" : " ", lack);
+  if (UnservedTimeOf(run.result, *run.verdict.principal())) {
+    absl::StrAppend(&report->why,
+                    report->why.empty() || inside.empty() ? "" : " ", inside);
+  } else if (!inside.empty()) {
+    report->why = inside;
+  }
   std::vector<ReportStep> steps;
-  const auto add = [&](const std::vector<NodeStep>& more) {
+  const auto add = [&](const std::vector<NodeStep>& more,
+                       ReportStep::Source source) {
     for (const auto& [at, node, text, detail] : more) {
-      if (at >= 0) steps.push_back(StepOnNode(*report, at, node, text, detail));
+      if (at < 0) continue;
+      steps.push_back(StepOnNode(*report, at, node, text, detail));
+      steps.back().source = source;
     }
   };
   // A story whose cause is known is clearer without events that are no cause.
-  if (lack.empty() && account.why.empty()) add(account.context);
-  if (lack.empty()) add(account.steps);
-  add(account.votes);
+  if (lack.empty() && account.why.empty())
+    add(account.context, ReportStep::kBackground);
+  if (lack.empty()) add(account.steps, ReportStep::kInside);
+  add(account.votes, ReportStep::kInside);
   absl::c_copy(account.observations,
                std::back_inserter(report->causes.observations));
   Insert(steps, &story);
-  if (report->why.empty() && incident.violation != nullptr) {
-    if (const auto* lost = LossBehind(run.verdict, *incident.violation)) {
-      report->why = absl::StrCat("Lost: ", lost->summary, ".");
-    }
-  }
-  if (report->why.empty() && incident.finding != nullptr) {
-    // Checkers do not know which client makes the final reads.
-    report->why = absl::StrReplaceAll(
-        reports::ReasonOf(*incident.finding),
-        {{absl::StrCat("client ", report->clients + 1, " saw"),
-          "the check after the run saw"}});
-  }
 }
 
 }  // namespace wringer::sim

@@ -5,22 +5,17 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "absl/strings/substitute.h"
 #include "engine/base/counted.h"
 #include "reports/history/describe.h"
 #include "reports/transactions/levels.h"
-#include "sim/explain/explainer.h"
-#include "sim/explain/incident.h"
 #include "sim/explain/report/program.h"
-#include "sim/explain/slow_periods.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/streams.h"
 
 namespace wringer::sim {
 namespace {
@@ -31,11 +26,6 @@ std::string DesignName(const Scenario& scenario) {
 
 using reports::CheckResult;
 using reports::ReportEvidence;
-
-// The rule of an oracle's finding.
-const RuleInfo& RuleOf(const std::string& rule) {
-  return Info(FindRule(RuleKind::kOracle, rule).value());
-}
 
 struct KindWords {
   const char* kind;
@@ -80,12 +70,12 @@ const CheckResult* FindCheck(const Verdict& verdict, Slice id) {
 }
 
 // "Raft lost 89 of 656 acknowledged writes"; empty if none was lost.
-std::string LostWrites(const PrintedRun& run) {
-  const CheckResult* lost = FindCheck(run.verdict, "lost-acks");
+std::string LostWrites(const JudgedRun& run) {
+  const CheckResult* lost = LostWritesCheck(run.verdict);
   if (lost == nullptr || lost->violations == 0) return "";
   return absl::StrCat(DesignName(run.scenario), " lost ",
                       CountText(lost->violations), " of ",
-                      CountText(lost->coverage), " acknowledged writes");
+                      Plural(lost->coverage, "acknowledged write"));
 }
 
 // A weak isolation level allows its anomalies with any design.
@@ -96,7 +86,7 @@ std::string IsolationName(const Scenario& scenario) {
                                                    : DesignName(scenario);
 }
 
-std::string KindHead(const PrintedRun& run, Slice kind) {
+std::string KindHead(const JudgedRun& run, Slice kind) {
   if (kind == "lost-ack") return LostWrites(run);
   for (const KindWords& words : kKinds) {
     if (kind == Slice(words.kind)) {
@@ -112,75 +102,74 @@ std::string KindHead(const PrintedRun& run, Slice kind) {
   return "";
 }
 
-// Names the incident, without a final period. REQUIRES: the verdict has a
-// violation that fails the run, or the one that the scenario expects.
-std::string ViolationHead(const PrintedRun& run) {
-  const auto incident = IncidentOf(run.judged());
-  const Violation& violation =
-      incident ? *incident->violation : run.verdict.violations[0];
-  std::string head = KindHead(run, absl::StripPrefix(violation.id, "safety/"));
+std::string HaltHead(const Halt& halt) {
+  return absl::StrCat(
+      halt.exit || halt.is_sanitizer_report ? "On " : "", NodeName(halt.node),
+      halt.exit || halt.is_sanitizer_report ? ", " : " halted: ", halt.Reason(),
+      halt.faulted && !halt.stack.empty()
+          ? absl::StrCat(" (in ", halt.stack[0], ")")
+          : "");
+}
+
+// True if the headline in rules.def speaks of the last fault.
+bool IsAboutRecovery(Rule rule) {
+  return rule == Rule::kSettles || rule == Rule::kServes ||
+         rule == Rule::kNodesRecover || rule == Rule::kMetastable;
+}
+
+std::string ViolationHead(const JudgedRun& run, const Violation& violation) {
+  std::string head;
+  if (violation.Get<CheckEvidence>() != nullptr ||
+      violation.rule == Rule::kConflict)
+    head = KindHead(run, absl::StripPrefix(violation.id, "safety/"));
   if (!head.empty() && LossBehind(run.verdict, violation) != nullptr) {
     return absl::StrCat(LostWrites(run), ". ", head);
   }
   if (!head.empty()) return head;
-  if (violation.result.rule == Rule::kNoHalt &&
-      !TraitsOf(run.scenario).transparent) {
-    const Halt& halt = run.result.halts[violation.result.evidence];
-    const std::vector<Slice> lines = absl::StrSplit(halt.why, "\n  at ");
-    return absl::StrCat("On ", NodeName(halt.node), ", ", lines[0],
-                        halt.faulted && lines.size() > 1
-                            ? absl::StrCat(" (in ", lines[1], ")")
-                            : "");
-  }
-  if (incident && incident->invariant != nullptr) {
-    const std::string& title = incident->invariant->failure->title;
+  if (const Halt* const halt = violation.Get<Halt>()) return HaltHead(*halt);
+  if (const Invariant* const invariant = violation.Get<Invariant>()) {
+    const std::string& title = invariant->failure->title;
     if (!title.empty()) return Capital(title);
     return absl::StrCat(DesignName(run.scenario), " violated its invariant \"",
-                        incident->invariant->name, "\"");
+                        invariant->name, "\"");
   }
-  const Slice broken = Info(violation.result.rule).broken;
+  const Unanswered* const request = violation.Get<Unanswered>();
+  if (violation.rule == Rule::kServes && request != nullptr &&
+      !request->key.empty()) {
+    return absl::StrCat(DesignName(run.scenario), " did not serve the key \"",
+                        request->key, "\" at the end of the run");
+  }
+  const Slice broken = Info(violation.rule).broken;
   const bool had_fault =
       std::ranges::any_of(run.result.ledger.entries(), &LedgerEntry::fired);
-  if (!had_fault && violation.result.rule == Rule::kServes)
+  if (!had_fault && violation.rule == Rule::kServes)
     return DesignName(run.scenario) +
            " stopped serving requests without any fault";
-  if (!broken.empty() &&
-      (had_fault || !absl::StrContains(broken, "last fault")))
+  if (!broken.empty() && run.result.liveness.start_failure.empty() &&
+      (had_fault || !IsAboutRecovery(violation.rule)))
     return std::string(absl::StripSuffix(broken, "."));
-  return Capital(SummaryOf(run.judged(), violation));
+  return Capital(SummaryOf(run, violation));
 }
 
-// What went wrong in a run that passes: lost writes, or a cluster that did not
-// recover. Empty if there is none.
-std::string AllowedDamage(const PrintedRun& run) {
-  const std::string lost = LostWrites(run);
-  if (!run.result.stuck_waived) return lost;
-  return absl::StrCat(lost.empty() ? DesignName(run.scenario) : lost + " and",
-                      " did not recover");
-}
-
-std::string PassHead(const PrintedRun& run) {
+std::string PassHead(const JudgedRun& run) {
   const Verdict& v = run.verdict;
-  if (v.expected_seen) {
-    return absl::StrCat(ViolationHead(run), ", as the scenario expects.");
-  }
-  if (const std::string damage = AllowedDamage(run); !damage.empty()) {
-    return absl::StrCat(damage, ", which is allowed in this run.");
+  if (run.result.stuck_waived) {
+    return DesignName(run.scenario) +
+           " did not recover, which is allowed in this run";
   }
   if (v.stopped) {
     return absl::StrCat(
         "The run was stopped early. Up to that point it did not show ",
-        v.expected.empty() ? "a failure" : v.expected, ".");
+        v.expected.empty() ? "a failure" : v.expected);
   }
   std::size_t effective = 0;
   for (const LedgerEntry& entry : run.result.ledger.entries()) {
     effective += entry.verdict() == FaultVerdict::kEffective;
   }
   const std::string through =
-      effective == 0
-          ? " in a run without faults."
-          : absl::StrCat(" through ", Counted(effective, "fault"), ".");
-  const CheckResult* lost = FindCheck(v, "lost-acks");
+      effective == 0 ? " in a run without faults"
+                     : absl::StrCat(" through ", Counted(effective, "fault"));
+  const CheckResult* lost = LostWritesCheck(v);
   const CheckResult* order = FindCheck(v, "linearizable");
   if (lost != nullptr && lost->holds() && lost->verified < lost->coverage) {
     return absl::StrCat(
@@ -204,30 +193,46 @@ std::string PassHead(const PrintedRun& run) {
                       through);
 }
 
+// "n1, n2", or "5 nodes and 6 clients".
 std::string NodesText(const std::vector<NodeId>& nodes) {
-  std::vector<std::string> names;
-  for (const NodeId node : nodes) names.push_back(NodeName(node));
-  if (names.size() > 4) return absl::StrCat(names.size(), " nodes");
-  return absl::StrJoin(names, ", ");
+  if (nodes.size() <= 4) return NodeNames(nodes);
+  const auto clients = std::size_t(absl::c_count_if(nodes, IsClient));
+  const std::size_t servers = nodes.size() - clients;
+  return absl::StrCat(servers > 0 ? Counted(servers, "node") : "",
+                      servers > 0 && clients > 0 ? " and " : "",
+                      clients > 0 ? Counted(clients, "client") : "");
+}
+
+// Fills in a phrase of FaultPhrases. `many` is the form for several nodes. If
+// it is null, "the disk of $0 was slow" becomes "the disk was slow on n1, n2".
+std::string FaultPhrase(const char* one, const char* many,
+                        const LedgerEntry& entry) {
+  constexpr Slice kOwner = " of $0";
+  const bool several = entry.nodes.size() > 1;
+  std::string format = several && many != nullptr ? many : one;
+  const std::size_t owner = format.find(ToStd(kOwner));
+  if (several && many == nullptr && owner != std::string::npos) {
+    format.erase(owner, kOwner.size());
+    format += " on $0";
+  }
+  return absl::Substitute(format, NodesText(entry.nodes), entry.target);
 }
 
 FaultWords PartitionWords(const LedgerEntry& entry) {
-  const std::string& target = entry.target;
-  const std::size_t bar = target.find(" | the rest");
-  if (bar != std::string::npos) {
-    const std::size_t cut =
-        1 + static_cast<std::size_t>(std::count(
-                target.begin(), target.begin() + std::ptrdiff_t(bar), ' '));
-    const std::string nodes =
-        cut > 4 ? absl::StrCat(cut, " nodes") : target.substr(0, bar);
-    return {absl::StrCat(nodes, " cut off"),
-            absl::StrCat(nodes, cut > 1 ? " were" : " was", " cut off")};
+  const PartitionParams& partition = entry.fault.partition;
+  if (partition.shape == PartitionShape::kIsolate && partition.except.empty() &&
+      entry.happened() && !partition.isolate.empty()) {
+    std::vector<NodeId> cut;
+    for (const Target& target : partition.isolate) cut.push_back(target.node);
+    const bool one = cut.size() == 1;
+    return {absl::StrCat(NodesText(cut), one ? " is" : " are", " cut off"),
+            absl::StrCat(NodesText(cut), one ? " was" : " were", " cut off")};
   }
-  if (absl::StrContains(target, "->")) {
-    return {absl::StrCat("messages dropped, ", target),
+  if (partition.shape == PartitionShape::kOneWay) {
+    return {absl::StrCat("messages dropped, ", entry.target),
             "messages were dropped"};
   }
-  return {absl::StrCat("network partition: ", target),
+  return {absl::StrCat("network partition: ", entry.target),
           "the network was partitioned"};
 }
 
@@ -261,28 +266,6 @@ ReportEvidence FaultEvidence(const reports::RunReport& report) {
   return one;
 }
 
-ReportEvidence ClientEvidence(const PrintedRun& run) {
-  reports::Interval longest;
-  const char* kind = "";
-  const Streams streams(run.result);
-  for (const reports::ServedStream& stream : streams.all()) {
-    const reports::Interval& wait = stream.service.longest_wait();
-    if (wait.length() <= longest.length()) continue;
-    longest = wait;
-    kind = stream.reads ? "read" : "write";
-  }
-  ReportEvidence one;
-  one.text = "Clients saw no outage.";
-  one.detail = absl::StrCat(
-      "The longest period without a successful ", kind, " was ",
-      DurationText(longest.length()), ". ",
-      Plural(run.result.metrics.operations.failed, "operation"), " failed, ",
-      CountText(run.result.metrics.operations.unknown), " got no response.");
-  one.from_ns = std::max<std::int64_t>(0, longest.from_ns - longest.length());
-  one.to_ns = longest.to_ns + longest.length();
-  return one;
-}
-
 // The background work that took at least half of `time`: "n1 ran a compaction".
 std::string WorkIn(const reports::RunReport& report,
                    const reports::Interval& time) {
@@ -296,8 +279,7 @@ std::string WorkIn(const reports::RunReport& report,
         std::min(work.to_ns, time.to_ns) - std::max(work.from_ns, time.from_ns);
     if (both > 0) taken[{work.kind, work.node}] += both;
   }
-  // Check stalls first: a stall explains a delay better than the compaction
-  // that caused the stall.
+  // Check stalls first, because every stall lies within a compaction.
   for (const Work::Kind kind : {Work::kStall, Work::kInstall, Work::kCheckpoint,
                                 Work::kMerge, Work::kFlush}) {
     for (const auto& [work, took] : taken) {
@@ -309,7 +291,7 @@ std::string WorkIn(const reports::RunReport& report,
   return "";
 }
 
-ReportEvidence CheckEvidence(const PrintedRun& run) {
+ReportEvidence EvidenceOfChecks(const JudgedRun& run) {
   ReportEvidence one;
   std::size_t held = 0;
   bool guaranteed = false;
@@ -347,23 +329,20 @@ std::string Capital(std::string text) {
   return text;
 }
 
-std::string Headline(const PrintedRun& run) {
+std::string HeadlineOf(const JudgedRun& run) {
   const Verdict& v = run.verdict;
-  if (v.failing() != nullptr) {
-    const std::string head = ViolationHead(run);
-    return head.ends_with('.') ? head : head + ".";
-  }
   if (v.undecided()) {
-    const reports::VerdictLine line = UndecidedLine(run.judged());
-    return absl::StrCat("No verdict on \"", line.name, "\": ", line.text, ".");
+    const reports::VerdictLine line = UndecidedLine(run);
+    return absl::StrCat("No verdict on \"", line.name, "\": ", line.text);
+  }
+  if (const Violation* const principal = v.principal()) {
+    const bool stays_down = principal->rule == Rule::kLostAcks && v.passed() &&
+                            run.result.stuck_waived;
+    return ViolationHead(run, *principal) +
+           (stays_down ? ", and did not recover" : "");
   }
   if (v.passed()) return PassHead(run);
-  return absl::StrCat("The run did not show ", v.expected,
-                      ", which the scenario expects.");
-}
-
-std::string GuaranteeOf(const std::string& rule) {
-  return std::string(RuleOf(rule).guarantee);
+  return v.expected + " was expected and did not appear";
 }
 
 std::string FiredText(const LedgerEntry& entry) {
@@ -379,70 +358,34 @@ FaultWords WordsFor(const LedgerEntry& entry) {
     return {entry.effect.text, ""};
   }
   const FaultPhrases& phrases = InfoOf(entry.fault.kind).words;
-  const auto fill = [&](const char* one, const char* all) {
-    return FaultPhrase(one, all, entry.nodes.size(), NodesText(entry.nodes),
-                       entry.target);
-  };
-  return {fill(phrases.now, phrases.now_many),
-          fill(phrases.past, phrases.past_many)};
+  return {FaultPhrase(phrases.now, phrases.now_many, entry),
+          FaultPhrase(phrases.past, phrases.past_many, entry)};
 }
 
-std::vector<ReportEvidence> SlowPartsOf(const PrintedRun& run,
-                                        const reports::RunReport& report) {
-  struct Group {
-    SlowPeriod worst;
-    std::vector<std::string> starts;
-  };
-  std::vector<std::pair<std::string, Group>> groups;
-  std::size_t left_out = 0;
-  for (const SlowPeriod& spell :
-       SlowPeriods(run.scenario, run.result, Streams(run.result), &left_out)) {
-    const std::string work = spell.known ? "" : WorkIn(report, spell.time);
-    const std::string why = work.empty() ? spell.why : work;
-    auto group = absl::c_find_if(
-        groups, [&why](const auto& known) { return known.first == why; });
-    if (group == groups.end()) {
-      group = groups.insert(groups.end(), {why, Group{spell, {}}});
-    }
-    group->second.starts.push_back(DurationText(spell.time.from_ns));
-    if (spell.time.length() > group->second.worst.time.length()) {
-      group->second.worst = spell;
-    }
-  }
-  absl::c_stable_sort(groups, [](const auto& a, const auto& b) {
-    return a.second.worst.time.length() > b.second.worst.time.length();
-  });
-  std::vector<ReportEvidence> out;
-  for (auto& [why, group] : groups) {
-    const reports::Interval& time = group.worst.time;
-    const Nanos around = time.length() / 2;
-    ReportEvidence& one = out.emplace_back();
-    one.text = absl::StrCat("At ", DurationText(time.from_ns), " ",
-                            group.worst.what, ".");
-    one.detail = Capital(absl::StrCat(why, "."));
-    std::erase(group.starts, DurationText(time.from_ns));
-    if (!group.starts.empty()) {
-      absl::StrAppend(&one.detail, " Also at ",
-                      absl::StrJoin(group.starts, ", "), ".");
-    }
-    one.from_ns = std::max<Nanos>(0, time.from_ns - around);
-    one.to_ns = time.to_ns + around;
-  }
-  if (left_out > 0) {
-    absl::StrAppend(&out.back().detail,
-                    " Shorter delays that are not listed: ", left_out, ".");
-  }
-  return out;
+std::optional<ReportEvidence> LongestWaitOf(const reports::RunReport& report) {
+  std::optional<reports::ReportOutage> longest = report.longest_write_outage;
+  if (const auto& reads = report.longest_read_outage;
+      reads && (!longest || reads->length_ns() > longest->length_ns()))
+    longest = reads;
+  if (!longest) return std::nullopt;
+  const std::string work = WorkIn(report, {longest->from_ns, longest->to_ns});
+  const Nanos around = longest->length_ns() / 2;
+  return ReportEvidence{
+      .text = absl::StrCat(longest->unusual ? "The longest outage was "
+                                            : "The longest wait was only ",
+                           reports::OutageText(*longest), "."),
+      .detail = work.empty() ? "" : absl::StrCat("In that time, ", work, "."),
+      .from_ns = std::max<Nanos>(0, longest->from_ns - around),
+      .to_ns = longest->to_ns + around};
 }
 
-std::vector<ReportEvidence> EvidenceFor(const PrintedRun& run,
+std::vector<ReportEvidence> EvidenceFor(const JudgedRun& run,
                                         const reports::RunReport& report,
-                                        std::vector<ReportEvidence> slow,
                                         bool repeated) {
-  std::vector<ReportEvidence> out = std::move(slow);
-  if (out.empty() && report.called > 0) out.push_back(ClientEvidence(run));
+  std::vector<ReportEvidence> out;
+  if (auto wait = LongestWaitOf(report)) out.push_back(*std::move(wait));
   if (!report.faults.empty()) out.insert(out.begin(), FaultEvidence(report));
-  out.push_back(CheckEvidence(run));
+  out.push_back(EvidenceOfChecks(run));
   if (!report.marks.empty()) {
     ReportEvidence rare;
     rare.text = "The run reached coverage probes in rarely used code.";
@@ -469,13 +412,13 @@ std::vector<ReportEvidence> EvidenceFor(const PrintedRun& run,
   return out;
 }
 
-std::string LimitsOf(const PrintedRun& run) {
+std::string LimitsOf(const std::string& path) {
   std::string out =
       "Each seed tests only one order of events. Another seed may expose a "
       "failure.";
-  if (!run.path.empty()) {
+  if (!path.empty()) {
     absl::StrAppend(&out, " To run many seeds: ", ProgramName(), " sweep ",
-                    ShellQuoted(run.path));
+                    ShellQuoted(path));
   }
   return out;
 }

@@ -1,0 +1,149 @@
+#include "reports/render/bug_report.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "reports/history/describe.h"
+#include "reports/render/run_text.h"
+#include "reports/report/figures.h"
+
+namespace wringer::reports {
+namespace {
+
+// With these limits, the sections other than the observations always fit.
+constexpr std::size_t kMaxBugSteps = 12;
+constexpr std::size_t kMaxBugLogLines = 8;
+constexpr std::size_t kMaxBugRemedies = 2;
+constexpr std::size_t kMaxBugSettings = 24;
+
+std::string CodeBlock(const std::vector<std::string>& lines) {
+  const std::string text = absl::StrJoin(lines, "\n");
+  std::string fence = "```";
+  while (absl::StrContains(text, fence)) fence += '`';
+  return absl::StrCat(fence, "text\n", text, "\n", fence, "\n\n");
+}
+
+// A list item; empty if `text` is.
+std::string Item(Slice label, Slice text) {
+  return text.empty() ? "" : absl::StrCat("- ", label, ": ", Prose(text), "\n");
+}
+
+std::string ResultSection(const RunReport& report) {
+  const ReportFailure& failure = *report.failure;
+  std::string out = absl::StrCat(
+      "## Result\n\n- Verdict: ", VerdictWord(report), ", `", failure.id, "` (",
+      failure.name, ")\n", Item("Expected", failure.guarantee),
+      Item("Actual", failure.summary), Item("Observed", report.why),
+      Item("Stack", absl::StrJoin(failure.stack, " < ")));
+  if (report.lost_writes > 0u) {
+    out += Item("Lost", absl::StrCat(CountText(*report.lost_writes), " of ",
+                                     CountText(report.acknowledged_writes),
+                                     " acknowledged writes"));
+  }
+  for (const auto& outage :
+       {report.longest_write_outage, report.longest_read_outage}) {
+    if (outage && outage->unusual)
+      out += Item("Longest outage", OutageText(*outage));
+  }
+  return out + "\n";
+}
+
+std::string StepsSection(const RunReport& report) {
+  if (report.stories.empty()) return "";
+  std::vector<ReportStep> steps = report.stories[0].steps;
+  for (const auto source : {ReportStep::kBackground, ReportStep::kInside}) {
+    if (steps.size() <= kMaxBugSteps) break;
+    std::erase_if(steps,
+                  [=](const auto& step) { return step.source == source; });
+  }
+  const std::size_t first = steps.size() - std::min(steps.size(), kMaxBugSteps);
+  std::string out = absl::StrCat(
+      "## Steps to reproduce\n\n1. Start the nodes and the workload. Times are "
+      "relative to this point.",
+      first == 0 ? ""
+                 : absl::StrCat(" report.html has ",
+                                CountOf(first, "earlier step"), "."),
+      "\n");
+  for (std::size_t i = first; i < steps.size(); ++i) {
+    absl::StrAppend(&out, i - first + 2, ". At ", MomentText(steps[i].at_ns),
+                    ": ", Prose(steps[i].text),
+                    steps[i].detail.empty() ? "" : " ", Prose(steps[i].detail),
+                    "\n");
+  }
+  const auto& shrunk = report.failure->shrunk_from;
+  const ReportCauses& causes = report.causes;
+  std::string list = absl::StrCat(
+      Item("Origin", shrunk ? ShrunkText(*shrunk) : ""),
+      Item("Needs", NeedsText(causes)), Item("Experiments", causes.method));
+  for (std::size_t i = 0; i < causes.remedies.size() && i < kMaxBugRemedies;
+       ++i) {
+    list += Item("Prevented by", absl::StrCat(causes.remedies[i].settings, ". ",
+                                              causes.remedies[i].detail));
+  }
+  return absl::StrCat(out, "\n", list, list.empty() ? "" : "\n");
+}
+
+std::string EnvironmentSection(const RunReport& report) {
+  std::vector<std::string> settings;
+  for (const ReportSetting& one : report.settings) {
+    if (!one.is_table) settings.push_back(one.key + " = " + one.value);
+  }
+  if (settings.size() > kMaxBugSettings) {
+    settings.resize(kMaxBugSettings);
+    settings.push_back("and more in capsule.toml");
+  }
+  std::string out = absl::StrCat(
+      "## Environment\n\n- Wringer ", report.version, " (", report.commit,
+      "), a deterministic simulator\n", Item("Cluster", report.design),
+      Item("Settings", absl::StrJoin(settings, "; ")));
+  for (const std::string& line : report.environment)
+    absl::StrAppend(&out, "- ", Prose(line), "\n");
+  return absl::StrCat(out, "\n## Replay\n\nWith the same versions, `",
+                      report.program,
+                      " replay capsule.toml` repeats the run exactly (seed ",
+                      report.seed, ", digest ", DigestText(report.digest),
+                      "). Attach that file; it is next to this one.\n");
+}
+
+// Has the observations that fit into `room` lines.
+std::string LogsSection(const RunReport& report, std::ptrdiff_t room) {
+  std::vector<ReportObservation> all = {
+      {"The rarest log lines", LogExcerptLines(report, kMaxBugLogLines)}};
+  absl::c_copy(report.causes.observations, std::back_inserter(all));
+  const std::string heading = "## Logs and observations\n\n";
+  std::string out = heading;
+  for (const auto& [title, lines] : all) {
+    const std::string more =
+        absl::StrCat(out, Prose(title), ":\n\n", CodeBlock(lines));
+    if (!lines.empty() && absl::c_count(more, '\n') <= room) out = more;
+  }
+  return out == heading ? "" : out;
+}
+
+}  // namespace
+
+std::string Prose(Slice text) {
+  std::string out;
+  for (const char c : text) {
+    if (absl::StrContains("\\`*_[]<@#|~$", c)) out += '\\';
+    out += c == '\n' ? ' ' : c;
+  }
+  return out;
+}
+
+std::string BugReportMarkdown(const RunReport& report) {
+  const std::string top =
+      absl::StrCat("# ", Prose(report.headline), "\n\n", ResultSection(report),
+                   StepsSection(report));
+  const std::string bottom = EnvironmentSection(report);
+  const std::ptrdiff_t room = std::ptrdiff_t{kMaxBugReportLines} -
+                              absl::c_count(top, '\n') -
+                              absl::c_count(bottom, '\n');
+  return absl::StrCat(top, LogsSection(report, room), bottom);
+}
+
+}  // namespace wringer::reports
