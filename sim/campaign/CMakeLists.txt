@@ -1,52 +1,48 @@
 add_compile_options(${WR_RARE_FLAGS})
 
-if(WASI)
-  # Only what the report of one run needs. Campaigns need processes.
-  wringer_library(
-    sim_campaign
-    SOURCES fingerprint.cc materialise.cc shrink/ddmin.cc shrink/settings_list.cc
-    DEPS engine_base sim_harness sim_scenario absl::str_format)
-  return()
-endif()
-
 wringer_library(
   sim_campaign
   SOURCES
     campaign.cc
-    capsule.cc
-    findings_file.cc
-    fingerprint.cc
-    materialise.cc
+    known_failures.cc
+    parts/part_runner.cc
     record_log.cc
     results_dir.cc
-    run_index.cc
+    run_and_judge.cc
     run_record.cc
-    seed_corpus.cc
     seed_plan.cc
-    parts/part_runner.cc
-    shrink/ddmin.cc
-    shrink/edits.cc
-    shrink/fault_edits.cc
-    shrink/parallel_prober.cc
-    shrink/ranges.cc
-    shrink/settings_list.cc
-    shrink/shrinker.cc
     tally.cc
-    worker_memory.cc
-    worker_pool.cc
-  HEADERS
-    shrink/prober.h
   DEPS
     engine_base
     engine_posix_calls
     reports_history
-    sim_core
-    sim_fault
-    sim_harness
-    sim_scenario
-  PRIVATE_DEPS
-    SQLite::SQLite3)
+    sim_report
+    sim_triage)
 
-add_subdirectory(sweep)
+# The reports read a sweep's outcome, and the sweep writes them.
+wringer_library(
+  sim_sweep
+  SOURCES
+    report/sweep_formats.cc
+    report/sweep_functions.cc
+    report/sweep_messages.cc
+    report/sweep_page.cc
+    report/sweep_properties.cc
+    report/sweep_report.cc
+    sweep/build_id.cc
+    sweep/drawn_run.cc
+    sweep/generated_run.cc
+    sweep/host.cc
+    sweep/kept_failures.cc
+    sweep/sweep.cc
+    sweep/sweep_outcome.cc
+    sweep/sweep_plan.cc
+  HEADERS
+    sweep/options.h
+  DEPS
+    sim_campaign
+    sim_finding
+    sim_nemesis)
+
 add_subdirectory(compare)
 add_subdirectory(score)

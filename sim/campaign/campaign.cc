@@ -11,12 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
-#include "sim/campaign/fingerprint.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::sim {
 namespace {
 
-constexpr std::int64_t kCommitEvery = 1'000'000'000;
 constexpr int kKillsForLost = 2;
 constexpr int kNoDisk = 74;  // EX_IOERR: a worker could not write its record
 
@@ -59,10 +58,6 @@ absl::Status Campaign::Resume(bool force, const OnRecord& on_record) {
   for (std::size_t i = 0; i < plan_.scenarios().size(); ++i) {
     places_[plan_.scenarios()[i].path] = i;
   }
-  if (!options_.part) {
-    WR_ASSIGN_OR_RETURN(index_,
-                        RunIndex::Create(results_->File("index.sqlite")));
-  }
   WR_ASSIGN_OR_RETURN(torn_, ReadNew(on_record));
   resumed_ = completed_.size();
   return absl::OkStatus();
@@ -87,7 +82,6 @@ absl::StatusOr<std::uint64_t> Campaign::ReadNew(const OnRecord& on_record) {
     read = scan.end;
     torn += scan.torn;
   }
-  if (index_ != nullptr) Fail(index_->Commit());
   if (!failure_.ok()) return failure_;
   return torn;
 }
@@ -136,10 +130,6 @@ absl::Status Campaign::EndPart() const {
 
 absl::Status Campaign::Run(const OnRecord& on_record,
                            const WorkerPool::Tick& tick) {
-  if (results_ != nullptr && index_ == nullptr && !options_.part) {
-    WR_ASSIGN_OR_RETURN(index_,
-                        RunIndex::Create(results_->File("index.sqlite")));
-  }
   began_ns_ = HostNanos();
   {
     WorkerPool pool(
@@ -150,10 +140,9 @@ absl::Status Campaign::Run(const OnRecord& on_record,
                [this, &on_record](const JobResult& result) {
                  Done(result, on_record);
                },
-               [this, &tick] { return Tick(tick); });
+               [this, &tick] { return tick() && failure_.ok(); });
     } while (Unfinished() && tick());
   }
-  if (index_ != nullptr) Fail(index_->Commit());
   return failure_;
 }
 
@@ -178,7 +167,7 @@ std::optional<std::uint64_t> Campaign::Next() {
     const std::uint64_t job = next_job_++;
     const std::string& path = plan_.scenarios()[run->scenario].path;
     if (options_.part && !options_.part->Has(path, run->seed)) continue;
-    if (completed_.count(*run) == 0 && !plan_.Repeats(job)) return job;
+    if (completed_.count(*run) == 0) return job;
   }
   return std::nullopt;
 }
@@ -215,9 +204,8 @@ void Campaign::Fail(const absl::Status& status) {
 }
 
 void Campaign::Take(const RunRecord& record, const OnRecord& on_record) {
-  const bool new_kind = tally_.Add(record);
-  if (index_ != nullptr) Fail(index_->Add(record));
-  if (on_record) on_record(record, new_kind);
+  const bool new_bucket = tally_.Add(record);
+  if (on_record) on_record(record, new_bucket);
 }
 
 void Campaign::Lose(const PlannedRun& run) { lost_.push_back(run); }
@@ -235,16 +223,14 @@ std::optional<RunRecord> Campaign::Written(const JobResult& result) const {
 }
 
 RunRecord Campaign::RecordOfDeath(const JobResult& result) const {
-  RunRecord record = Blank(*plan_.At(result.job));
-  record.verdict = RunVerdict::kFailed;
+  const PlannedRun run = *plan_.At(result.job);
+  RunRecord record = Blank(run);
   record.real_ns = result.real_ns;
   record.cpu_ns = result.cpu_ns;
-  const WorkerFailure death = DeathOf(result);
-  record.violation = death.signature.violation;
-  record.rule = death.signature.rule;
-  record.fingerprint = FingerprintOf(death.signature);
+  ClassifyFailure(SignatureOf(result), plan_.scenarios()[run.scenario].known,
+                  &record);
   record.summary = result.fate != JobFate::kOutOfMemory
-                       ? death.summary
+                       ? DeathText(result)
                        : absl::StrCat("exceeded the memory limit of ",
                                       options_.pool.worker_bytes >> 20, " MiB");
   if (const NodeMemory& largest = result.largest_node; !largest.node.empty()) {
@@ -271,6 +257,7 @@ void Campaign::HandleDeath(const JobResult& result, const OnRecord& on_record) {
     return Fail(absl::UnavailableError("a worker could not write its records"));
   }
   const RunRecord record = RecordOfDeath(result);
+  own_cpu_ns_ += record.cpu_ns;
   if (results_ != nullptr) {
     if (writer_ == nullptr) {
       auto writer = RecordWriter::Open(results_->RecordPath(-1));
@@ -286,16 +273,8 @@ void Campaign::Done(const JobResult& result, const OnRecord& on_record) {
   if (result.fate != JobFate::kAnswered) return HandleDeath(result, on_record);
   const absl::StatusOr<RunRecord> record = DecodeRecord(result.output);
   WR_CHECK(record.ok());
+  own_cpu_ns_ += record->cpu_ns;
   Take(*record, on_record);
-}
-
-bool Campaign::Tick(const WorkerPool::Tick& tick) {
-  const std::int64_t now = HostNanos();
-  if (index_ != nullptr && now - last_commit_ns_ > kCommitEvery) {
-    last_commit_ns_ = now;
-    Fail(index_->Commit());
-  }
-  return tick() && failure_.ok();
 }
 
 }  // namespace wringer::sim

@@ -3,8 +3,8 @@
 // moment and resumed.
 //
 // Each worker appends the records of its runs to its own file. The parent
-// process, called the collector, assigns the runs, sums up the results and
-// maintains the index. If a run crashes its worker, hangs or uses too much
+// process, called the collector, assigns the runs and sums up the results.
+// If a run crashes its worker, hangs or uses too much
 // memory, the collector writes the record. A worker that another program kills
 // is not a finding: its run goes to a second worker. If the second worker is
 // killed too, the run counts as lost.
@@ -33,7 +33,6 @@
 #include "absl/status/statusor.h"
 #include "sim/campaign/record_log.h"
 #include "sim/campaign/results_dir.h"
-#include "sim/campaign/run_index.h"
 #include "sim/campaign/run_record.h"
 #include "sim/campaign/seed_plan.h"
 #include "sim/campaign/tally.h"
@@ -56,22 +55,23 @@ class Campaign {
   // scenario, identity, seed, build, real_ns, cpu_ns and worker.
   using Judge = std::function<RunRecord(const PlannedScenario& scenario,
                                         std::uint64_t seed)>;
-  // Called with every record. `new_kind`: the record shows a failure bucket
+  // Called with every record. `new_bucket`: the record shows a failure bucket
   // for the first time.
-  using OnRecord = std::function<void(const RunRecord& record, bool new_kind)>;
+  using OnRecord =
+      std::function<void(const RunRecord& record, bool new_bucket)>;
 
   // `results` may be null: then nothing is written. All pointers must outlive
   // the campaign.
   Campaign(const CampaignOptions& options, const SeedPlan* plan,
            const ResultsDir* results, Judge judge);
 
-  // Loads the runs recorded in `results` and rebuilds the index from them. Call
+  // Loads the runs recorded in `results`. Call
   // it before Run. `on_record` may be empty. Returns kUnavailable on an I/O
   // error. Unless `force` is true, returns kFailedPrecondition if a record is
   // from another build or from a scenario that has changed.
   absl::Status Resume(bool force, const OnRecord& on_record = {});
   // Returns when the plan or a budget is exhausted, or `tick` returned false.
-  // kUnavailable if a record or the index could not be written.
+  // kUnavailable if a record could not be written.
   absl::Status Run(const OnRecord& on_record, const WorkerPool::Tick& tick);
 
   // Call after Run. Records in the results directory that the part is
@@ -91,6 +91,8 @@ class Campaign {
 
   const Tally& tally() const { return tally_; }
   std::uint64_t resumed() const { return resumed_; }  // runs loaded by Resume
+  // The CPU time of the runs that the workers of this process have completed.
+  std::int64_t own_cpu_ns() const { return own_cpu_ns_; }
   // Damaged lines that Resume skipped.
   std::uint64_t torn() const { return torn_; }
   // Runs without a record: their worker was killed from outside twice, or
@@ -116,7 +118,6 @@ class Campaign {
   RunRecord RecordOfDeath(const JobResult& result) const;
   RunRecord Blank(const PlannedRun& run) const;
   void HandleDeath(const JobResult& result, const OnRecord& on_record);
-  bool Tick(const WorkerPool::Tick& tick);
   void Fail(const absl::Status& status);
 
   const CampaignOptions options_;
@@ -124,6 +125,7 @@ class Campaign {
   const ResultsDir* const results_;
   const Judge judge_;
   std::int64_t began_ns_ = 0;
+  std::int64_t own_cpu_ns_ = 0;
   std::uint64_t next_job_ = 0;
   std::uint64_t resumed_ = 0;
   std::uint64_t torn_ = 0;
@@ -136,11 +138,9 @@ class Campaign {
   std::deque<std::uint64_t> again_;
   std::map<std::uint64_t, int> kills_;  // by job
   std::vector<PlannedRun> lost_;
-  std::unique_ptr<RunIndex> index_;
   // The writer of this process, which is a worker or the collector.
   std::unique_ptr<RecordWriter> writer_;
   int worker_ = -1;  // the number of this worker; -1 in the collector
-  std::int64_t last_commit_ns_ = 0;
   absl::Status failure_;
   Tally tally_;
 };

@@ -79,8 +79,8 @@ bool IsIdle(const std::string& path) {
 bool HasUnreportedFailure(const fs::path& folder) {
   std::error_code error;
   if (!fs::exists(folder / "invocation.json", error)) return false;
-  // If findings.json does not exist, `reported` is the earliest possible time.
-  const auto reported = fs::last_write_time(folder / "findings.json", error);
+  // If summary.json does not exist, `reported` is the earliest possible time.
+  const auto reported = fs::last_write_time(folder / "summary.json", error);
   bool failed = false;
   const auto note = [&failed](const RunRecord& record) {
     failed |= record.verdict == RunVerdict::kFailed;
@@ -101,12 +101,10 @@ bool RemoveRecords(const fs::path& folder) {
   const fs::path findings = folder / "findings";
   const bool found =
       fs::is_directory(findings, error) && !fs::is_empty(findings, error);
-  std::vector<const char*> names = {"parts", "logs", "index.sqlite",
-                                    "index.sqlite-journal", ".lock"};
+  std::vector<const char*> names = {"parts", "logs", ".lock"};
   if (!found) {
-    names.insert(names.end(),
-                 {"findings", "findings.json", "invocation.json", "junit.xml",
-                  "report.html", "summary.json", "summary.md"});
+    names.insert(names.end(), {"findings", "invocation.json", "junit.xml",
+                               "report.html", "summary.json", "summary.md"});
   }
   std::uintmax_t removed = 0;
   for (const char* name : names) {
@@ -306,7 +304,7 @@ std::vector<std::string> ListResults(const std::string& root) {
 }
 
 std::size_t PruneResults(const std::string& root, Slice command,
-                         std::size_t keep, const std::string& baseline) {
+                         std::size_t keep) {
   std::error_code error;
   const fs::path latest = fs::read_symlink(fs::path(root) / "latest", error);
   std::size_t seen = 0;
@@ -316,10 +314,7 @@ std::size_t PruneResults(const std::string& root, Slice command,
     const Slice label = Slice(name).substr(kDateShape.size());
     if (!absl::StartsWith(label, absl::StrCat(command, "-"))) continue;
     if (++seen <= keep || name == latest || !IsIdle(path)) continue;
-    const bool is_baseline =
-        fs::equivalent(path, baseline, error) ||
-        fs::equivalent(path + "/findings.json", baseline, error);
-    if (is_baseline || HasUnreportedFailure(path)) continue;
+    if (HasUnreportedFailure(path)) continue;
     if (RemoveRecords(path)) ++gone;
   }
   return gone;

@@ -10,9 +10,8 @@
 //                         the same for a process that runs part 3 of 8
 //       parts/3-of-8.end exists when that part is complete
 //       logs/             output of the parts
-//       index.sqlite      built from the .jsonl files
 //       findings/         one directory per failure bucket
-//       findings.json     the kinds; the next campaign is compared with them
+//       summary.json, summary.md, report.html, junit.xml
 //
 // A campaign holds a lock on its directory. Its workers inherit the lock, so it
 // is released when the last of these processes ends. A process that runs one
@@ -107,12 +106,11 @@ class ResultsDir {
 // begins with `command`, except from the newest `keep` directories. Findings
 // stay, because users may have noted their paths. If a directory has no
 // findings, removes all files that the campaign wrote, and then the directory
-// if it is empty. Never touches the target of `latest`, a directory in use, a
-// sweep with unreported failures, or `baseline` (a directory or its
-// findings.json). Returns the number of directories from which something was
-// removed.
+// if it is empty. Never touches the target of `latest`, a directory in use, or
+// a sweep with unreported failures. Returns the number of directories from
+// which something was removed.
 std::size_t PruneResults(const std::string& root, Slice command,
-                         std::size_t keep, const std::string& baseline = "");
+                         std::size_t keep);
 // Dated directories below `root`, newest first.
 std::vector<std::string> ListResults(const std::string& root);
 

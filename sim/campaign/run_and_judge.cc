@@ -7,15 +7,14 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
-#include "sim/campaign/fingerprint.h"
-#include "sim/triage/worker_pool.h"
-#include "sim/explain/failure.h"
 #include "sim/explain/remarks.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/safety_rules.h"
 #include "sim/triage/signature.h"
+#include "sim/triage/worker_pool.h"
+#include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
 namespace {
@@ -72,58 +71,12 @@ void AddOnce(std::string text, std::vector<std::string>* list) {
   if (!absl::c_linear_search(*list, text)) list->push_back(std::move(text));
 }
 
-// The verdict has one violation of each rule. This also lists the other
-// crashes, assertions and causes of lost writes, so that a known one cannot
-// hide them.
 void ListViolated(const JudgedRun& run, RunRecord* record) {
-  const RunResult& result = run.result;
   for (const Violation& violation : run.verdict.violations) {
     if (violation.waived) continue;
-    AddOnce(std::string(Info(violation.result.rule).id), &record->violated);
-    if (violation.id != record->violation) AddOnce(violation.id, &record->also);
-    const Halt* last_halt = nullptr;
-    for (const RuleResult& one : run.verdict.rules) {
-      if (one.status != RuleStatus::kViolated || one.waiver ||
-          one.rule != violation.result.rule) {
-        continue;
-      }
-      if (Info(one.rule).kind == RuleKind::kInvariant) {
-        AddOnce(AssertionName(result.invariants[one.evidence]),
-                &record->violated);
-      } else if (one.rule == Rule::kNoHalt) {
-        // A crash is followed by the exit of the same program.
-        const Halt& halt = result.halts[one.evidence];
-        const Halt* const before = std::exchange(last_halt, &halt);
-        if (before != nullptr && before->node == halt.node &&
-            halt.at - before->at < kMillisecond) {
-          continue;
-        }
-      } else {
-        continue;
-      }
-      const std::string message = MessageOf(result, one);
-      if (message == record->message) continue;
-      AddOnce(absl::StrCat(violation.id, ": ", message), &record->also);
-    }
-  }
-  for (const reports::CheckResult& check : run.verdict.checks) {
-    for (const reports::Finding& finding : check.findings) {
-      const std::string message = MessageOf(run.scenario, result, finding);
-      if (message.empty() || message == record->message) continue;
-      AddOnce(absl::StrCat("safety/", finding.kind, ": ", message),
-              &record->also);
-    }
-  }
-  if (absl::c_any_of(run.verdict.violations, [](const Violation& one) {
-        return one.id == kLostAckId && !one.waived;
-      })) {
-    for (const LostValue& value : run.verdict.lost_values) {
-      const bool names_bucket = record->violation == kLostAckId &&
-                                &value == &run.verdict.lost_values.front();
-      if (names_bucket) continue;
-      AddOnce(absl::StrCat(kLostAckId, ": ", CauseOf(result, value)),
-              &record->also);
-    }
+    AddOnce(std::string(Info(violation.rule).id), &record->violated);
+    if (const Invariant* const broken = violation.Get<Invariant>())
+      AddOnce(AssertionName(*broken), &record->violated);
   }
   // One anomaly or outage can break several rules, but is listed only once.
   for (const RuleResult& one : run.verdict.rules) {
@@ -144,11 +97,11 @@ void ListAllowed(const JudgedRun& run, RunRecord* record) {
     }
     const bool is_expected =
         absl::c_any_of(run.verdict.violations, [&](const Violation& violation) {
-          return violation.waived && violation.result.rule == one.rule;
+          return violation.waived && violation.rule == one.rule;
         });
     if (!one.waiver && !is_expected && !run.verdict.passed()) continue;
     std::string name = Info(one.rule).kind == RuleKind::kInvariant
-                           ? AssertionName(run.result.invariants[one.evidence])
+                           ? AssertionName(*one.Get<Invariant>())
                            : std::string(Info(one.rule).id);
     if (!absl::c_linear_search(record->violated, name)) {
       AddOnce(std::move(name), &record->allowed);
@@ -185,36 +138,60 @@ void ListRules(const RunResult& result, const Verdict& verdict,
   }
 }
 
-void Conclude(const JudgedRun& run, RunRecord* record) {
-  const Verdict& verdict = run.verdict;
-  if (verdict.passed()) {
-    record->summary = RegressionRemark(run);
-    if (verdict.expected_seen) record->expected = verdict.expected;
+std::uint64_t Digits(std::uint64_t number) {
+  return number == 0 ? 0 : 1 + Digits(number / 10);
+}
+
+// Wrong or lost data outranks a permanent outage, which outranks everything
+// else. Among these, the order of magnitude of the damage decides.
+std::uint64_t SeverityOf(const Verdict& verdict, const Violation& violation) {
+  constexpr std::uint64_t kTier = 100;
+  if (const reports::CheckResult* const check = verdict.CheckOf(violation))
+    return 2 * kTier + Digits(check->violations);
+  if (violation.rule >= Rule::kAnswers && violation.rule <= Rule::kNodesRecover)
+    return kTier;
+  return Digits(std::uint64_t(violation.time.length() / kSecond));
+}
+
+// Makes the violation under which the run is filed the principal one.
+void Conclude(const OneRun& run, const RunResult& result, Verdict* verdict,
+              RunRecord* record) {
+  const JudgedRun judged{run.scenario, result, *verdict};
+  if (verdict->passed()) {
+    record->summary = RegressionRemark(judged);
+    if (verdict->expected_seen) record->expected = verdict->expected;
     return;
   }
-  if (verdict.undecided()) {
+  if (verdict->undecided()) {
     record->verdict = RunVerdict::kInconclusive;
-    record->summary = WhyUndecided(run);
+    record->summary = WhyUndecided(judged);
     return;
   }
-  record->verdict = RunVerdict::kFailed;
-  const Failure failure = FailureOf(run);
-  record->summary = failure.summary;
-  record->fingerprint = failure.fingerprint;
-  const Violation* failing = verdict.failing();
-  if (failing == nullptr) {
-    record->violation = failure.id;
-    record->rule = verdict.expected;
-    return;
+  ClassifyFailure(*verdict, run.known, record);
+  PutFirst(record->signature, verdict);
+  record->summary =
+      BriefReportOf({run.scenario, result, *verdict, "", ""}).headline;
+  for (const Violation& violation : verdict->violations) {
+    if (!violation.waived)
+      record->severity =
+          std::max(record->severity, SeverityOf(*verdict, violation));
   }
-  record->violation = failing->id;
-  record->rule = verdict.rule;
-  record->role = verdict.role;
-  record->phase = verdict.phase;
-  record->message = verdict.message;
-  record->circumstance = verdict.circumstance;
-  record->severity = SeverityOf(run.result, verdict);
-  ListViolated(run, record);
+  ListViolated(judged, record);
+}
+
+void ListSteps(const JudgedRun& run, RunRecord* record) {
+  const std::vector<FaultSpec>& timeline = run.scenario.faults.timeline;
+  for (const FaultSpec& step : timeline) {
+    const auto happened = [](const LedgerEntry* entry) {
+      return entry->happened();
+    };
+    if (!step.optional &&
+        absl::c_any_of(run.result.ledger.EntriesOf(step.id), happened))
+      record->steps.push_back(step.id);
+  }
+  for (const std::size_t step : run.verdict.missed_steps) {
+    record->missed_steps.emplace_back(timeline[step].id, WhyMissed(run, step));
+  }
 }
 
 // Returns "" if the run has not found a busy thread.
@@ -265,20 +242,15 @@ RunRecord RunAndJudge(const OneRun& run) {
   Verdict verdict = Judge(run.scenario, *result);
   const JudgedRun judged{run.scenario, *result, verdict};
   ListRules(*result, verdict, &record);
-  for (const std::size_t step : verdict.missed_steps) {
-    record.missed_steps.emplace_back(run.scenario.faults.timeline[step].id,
-                                     WhyMissed(judged, step));
-  }
+  ListSteps(judged, &record);
   if (run.marks_over_all) {
     verdict.missed_steps.clear();
     std::erase_if(verdict.rules, [](const RuleResult& one) {
       return one.rule == Rule::kStepsHappen;
     });
     std::erase_if(verdict.violations, [](const Violation& v) {
-      return v.result.rule == Rule::kExpectMarks;
+      return v.rule == Rule::kExpectMarks;
     });
-    // Another violation may be the first one now.
-    Sign(run.scenario, *result, &verdict);
     // A run that tested nothing is only noted, not inconclusive, because other
     // runs of the campaign may test something.
     if (verdict.undecided() && !verdict.inconclusive) {
@@ -296,7 +268,7 @@ RunRecord RunAndJudge(const OneRun& run) {
   if (verdict.coverage && tested) {
     record.coverage = {verdict.coverage->answers, verdict.coverage->judged};
   }
-  Conclude(judged, &record);
+  Conclude(run, *result, &verdict, &record);
   ListAllowed(judged, &record);
   return record;
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "sim/campaign/known_failures.h"
 #include "sim/campaign/run_record.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/harness/run.h"
@@ -32,6 +33,7 @@ struct OneRun {
   // If set, RunRecord::new_functions is filled in for systems whose nodes are
   // programs. See RunsOnHost::MeasureCoverage.
   OwnPart* coverage = nullptr;
+  std::span<const KnownFailure> known{};
 };
 
 // The record of a run that could not start. It is no failure of the system.

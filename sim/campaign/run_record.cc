@@ -7,6 +7,7 @@
 #include "engine/base/crc32c.h"
 #include "reports/history/json_reader.h"
 #include "reports/history/json_writer.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::sim {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 using reports::Json;
 using reports::JsonWriter;
 
-constexpr char kRecordFormat[] = "wringer-record-1";
+constexpr char kRecordFormat[] = "wringer-record-2";
 // The "verdict" of a record whose run shows its expected violation.
 constexpr char kExpectedViolation[] = "expected-violation";
 constexpr char kCrcField[] = ",\"crc\":\"";
@@ -146,8 +147,8 @@ class Reader {
 
 bool FindVerdict(Slice name, RunVerdict* verdict) {
   if (name == kExpectedViolation) name = RunVerdictName(RunVerdict::kPassed);
-  for (const RunVerdict v :
-       {RunVerdict::kPassed, RunVerdict::kFailed, RunVerdict::kInconclusive}) {
+  for (const RunVerdict v : {RunVerdict::kPassed, RunVerdict::kFailed,
+                             RunVerdict::kInconclusive, RunVerdict::kKnown}) {
     if (RunVerdictName(v) != name) continue;
     *verdict = v;
     return true;
@@ -163,6 +164,8 @@ Slice RunVerdictName(RunVerdict verdict) {
       return "passed";
     case RunVerdict::kFailed:
       return "failed";
+    case RunVerdict::kKnown:
+      return "known";
     case RunVerdict::kInconclusive:
       break;
   }
@@ -189,13 +192,16 @@ std::string EncodeRecord(const RunRecord& r) {
   const bool expected = r.verdict == RunVerdict::kPassed && !r.expected.empty();
   json.Field("verdict",
              expected ? Slice(kExpectedViolation) : RunVerdictName(r.verdict));
-  json.Field("violation", r.violation);
+  json.Field("violation", r.signature.rule);
   if (!r.expected.empty()) json.Field("expected", r.expected);
-  if (!r.also.empty()) json.Field("also", r.also);
-  json.Field("fingerprint", r.fingerprint).Field("rule", r.rule);
-  json.Field("role", r.role).Field("phase", r.phase);
-  if (!r.message.empty()) json.Field("message", r.message);
-  if (!r.circumstance.empty()) json.Field("circumstance", r.circumstance);
+  if (!r.signature.rule.empty()) {
+    json.Field("fingerprint", FingerprintOf(r.signature));
+    WriteSignature(r.signature, &json.Key("signature"));
+    json.Key("also").Array();
+    for (const Signature& other : r.also) WriteSignature(other, &json);
+    json.End();
+  }
+  if (!r.known.empty()) json.Field("known", r.known);
   if (r.severity > 0) json.Field("severity", r.severity);
   json.Field("summary", r.summary).Field("model", r.model);
   json.Key("coverage").Array().Uint(r.coverage.answers);
@@ -216,6 +222,7 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Key("waivers");
   WriteCounts(r.waivers, &json);
   if (!r.caveats.empty()) json.Field("caveats", r.caveats);
+  if (!r.steps.empty()) json.Field("steps", r.steps);
   if (!r.missed_steps.empty()) {
     json.Key("missed_steps").Object();
     for (const auto& [id, why] : r.missed_steps) json.Field(id, why);
@@ -230,7 +237,9 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Key("mutants");
   WriteCounts(r.mutants, &json);
   json.Key("environment").Object().Field("real_ns", r.real_ns);
-  json.Field("cpu_ns", r.cpu_ns).Field("worker", r.worker);
+  json.Field("cpu_ns", r.cpu_ns)
+      .Field("probe_cpu_ns", r.probe_cpu_ns)
+      .Field("worker", r.worker);
   if (!r.new_functions.empty()) {
     json.Key("new_functions");
     WriteFunctions(r, &json);
@@ -263,17 +272,15 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
                      absl::SimpleHexAtoi(Slice(seed).substr(2), &r.seed) &&
                      FindVerdict(in.Text("verdict"), &r.verdict);
   r.build = in.Text("build");
-  r.violation = in.Text("violation");
   if (json->Find("expected") != nullptr) r.expected = in.Text("expected");
-  r.also = ReadTexts(json->Find("also"));
-  r.fingerprint = in.Text("fingerprint");
-  r.rule = in.Text("rule");
-  r.role = in.Text("role");
-  r.phase = in.Text("phase");
-  if (json->Find("message") != nullptr) r.message = in.Text("message");
-  if (json->Find("circumstance") != nullptr) {
-    r.circumstance = in.Text("circumstance");
+  if (const Json* signature = json->Find("signature"))
+    r.signature = ReadSignature(*signature);
+  if (const Json* also = json->Find("also")) {
+    for (const Json& other : also->items)
+      r.also.push_back(ReadSignature(other));
   }
+  r.known = ReadTexts(json->Find("known"));
+  r.steps = ReadTexts(json->Find("steps"));
   if (json->Find("severity") != nullptr) r.severity = in.Count("severity");
   r.summary = in.Text("summary");
   r.model = in.Text("model");
@@ -302,6 +309,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   Reader host(json->Find("environment"));
   r.real_ns = host.Number("real_ns");
   r.cpu_ns = host.Number("cpu_ns");
+  r.probe_cpu_ns = host.Number("probe_cpu_ns");
   r.worker = host.Number("worker");
   ReadFunctions(json->Find("environment"), &r);
   if (!known || !in.ok() || !host.ok()) {

@@ -1,7 +1,7 @@
 // A campaign executes many runs. It saves the result of each run as a
 // RunRecord, which is written as one line of JSON:
 //
-//   {"format":"wringer-record-1","scenario":...,"seed":"0x5eed", ...
+//   {"format":"wringer-record-2","scenario":...,"seed":"0x5eed", ...
 //   ,"crc":"9f3c5b02"}
 //
 // The field "crc" is a checksum (CRC-32C) of all bytes before it. With it, a
@@ -21,10 +21,16 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
+#include "sim/scenario/signature.h"
 
 namespace wringer::sim {
 
-enum class RunVerdict : std::uint8_t { kPassed, kFailed, kInconclusive };
+enum class RunVerdict : std::uint8_t {
+  kPassed,
+  kFailed,
+  kInconclusive,
+  kKnown,  // it has failed, but committed files match all of its violations
+};
 Slice RunVerdictName(RunVerdict verdict);  // "passed", ...
 
 // The effects of faults of one kind, in one run or summed over a campaign.
@@ -68,25 +74,16 @@ struct RunRecord {
   std::string build;  // "0.1.0 1a2b3c4"
 
   RunVerdict verdict = RunVerdict::kPassed;
-  std::string violation;  // "safety/lost-ack"; empty unless failed
+  // If it has failed: that of its first violation that is not known.
+  Signature signature;
+  std::vector<Signature> also;     // of its other violations that are not known
+  std::vector<std::string> known;  // if kKnown: the files that match it
   // The violation that the scenario expects, if the run shows it and no other
   // violation fails the run. The verdict is then kPassed, which the JSON
   // shows as "expected-violation".
   std::string expected;
-  // Further violations that fail the run: "ID", and "ID: MESSAGE" for each
-  // other crash or assertion.
-  std::vector<std::string> also;
-  std::string fingerprint;  // six hex digits; empty unless failed
-  // The fingerprint is a hash of `violation` and the next five fields. `rule`
-  // names what was broken first. If an oracle blames a node, `role` (such as
-  // "leader") and `phase` ("recovering" or "serving") say what that node was
-  // doing then.
-  std::string rule;
-  std::string role;
-  std::string phase;
-  std::string message;  // see sim/triage/signature.h
-  std::string circumstance;
-  std::uint64_t severity = 0;  // SeverityOf; 0 unless failed
+  std::uint64_t severity =
+      0;  // ranks the examples of a bucket; 0 unless failed
   std::string summary;
 
   // Why the run tested nothing although it did not fail, for example "none of 2
@@ -115,6 +112,8 @@ struct RunRecord {
   std::uint64_t operations_ok = 0;
   std::int64_t simulated_ns = 0;
   std::vector<std::pair<std::string, FaultCounts>> faults;  // by kind
+  std::vector<std::string>
+      steps;  // the ids of the required steps that happened
   // The required steps of the timeline that did not happen: the id, and why.
   std::vector<std::pair<std::string, std::string>> missed_steps;
   // The triggers of planned faults that wait for a syscall ("rename db/*.tmp"),
@@ -123,8 +122,9 @@ struct RunRecord {
   NamedCounts marks;    // marks that were reached
   NamedCounts mutants;  // active mutants, with their number of executions
 
-  std::int64_t real_ns = 0;  // environment: depends on the host
-  std::int64_t cpu_ns = 0;   // including that of guests
+  std::int64_t real_ns = 0;       // environment: depends on the host
+  std::int64_t cpu_ns = 0;        // including that of guests
+  std::int64_t probe_cpu_ns = 0;  // the part of it for generating the run
   // Only those that no earlier run of the same worker has reported.
   std::vector<ReachedFunctions> new_functions;
   // The number of the worker process that executed the run and wrote this
@@ -141,7 +141,7 @@ std::string EncodeRecord(const RunRecord& record);
 // valid but in another format.
 absl::StatusOr<RunRecord> DecodeRecord(Slice line);
 
-// The usual form of seeds in output: "0x5eed".
+// The form of seeds in records: "0x5eed".
 std::string SeedName(std::uint64_t seed);
 
 }  // namespace wringer::sim

@@ -10,20 +10,15 @@
 namespace wringer::sim {
 
 SeedPlan::SeedPlan(std::vector<PlannedScenario> scenarios, std::uint64_t first,
-                   std::optional<std::uint64_t> last,
-                   std::vector<PlannedRun> extra)
+                   std::optional<std::uint64_t> last)
     : scenarios_(std::move(scenarios)), first_(first), last_(last) {
   if (last) WR_CHECK(first <= *last);
   for (std::size_t i = 0; i < scenarios_.size(); ++i) {
     if (scenarios_[i].pinned) {
-      named_.push_back({i, *scenarios_[i].pinned});
+      pinned_.push_back({i, *scenarios_[i].pinned});
     } else {
       unpinned_.push_back(i);
     }
-  }
-  named_.insert(named_.end(), extra.begin(), extra.end());
-  for (std::size_t i = 0; i < named_.size(); ++i) {
-    numbers_.emplace(named_[i], i);
   }
 }
 
@@ -34,33 +29,21 @@ const PlannedScenario* SeedPlan::Find(Slice path) const {
 }
 
 std::optional<PlannedRun> SeedPlan::At(std::uint64_t n) const {
-  if (n < named_.size()) return named_[n];
+  if (n < pinned_.size()) return pinned_[n];
   if (unpinned_.empty()) return std::nullopt;
-  const std::uint64_t behind = n - named_.size();
+  const std::uint64_t behind = n - pinned_.size();
   const std::uint64_t step = behind / unpinned_.size();
   if (last_ && step > *last_ - first_) return std::nullopt;
   return PlannedRun{unpinned_[behind % unpinned_.size()], first_ + step};
 }
 
-bool SeedPlan::Repeats(std::uint64_t n) const {
-  const std::optional<PlannedRun> run = At(n);
-  const auto first = run ? numbers_.find(*run) : numbers_.end();
-  return first != numbers_.end() && first->second < n;
-}
-
 std::optional<std::uint64_t> SeedPlan::size() const {
-  if (unpinned_.empty()) return numbers_.size();
+  if (unpinned_.empty()) return pinned_.size();
   // A range of all 2^64 seeds counts as endless, too.
   if (!last_ || *last_ - first_ >= UINT64_MAX / unpinned_.size() - 1) {
     return std::nullopt;
   }
-  std::uint64_t runs = (*last_ - first_ + 1) * unpinned_.size();
-  for (const auto& [run, number] : numbers_) {
-    const bool in_range = !scenarios_[run.scenario].pinned &&
-                          run.seed >= first_ && run.seed <= *last_;
-    if (!in_range) ++runs;
-  }
-  return runs;
+  return pinned_.size() + (*last_ - first_ + 1) * unpinned_.size();
 }
 
 std::string IdentityOf(const Scenario& scenario) {

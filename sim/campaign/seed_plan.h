@@ -3,8 +3,7 @@
 //
 // The order is:
 // 1. Each scenario that has a fixed seed (`pinned`), once.
-// 2. The explicitly requested seeds (a corpus).
-// 3. All other scenarios with the first seed, then with the second seed, and so
+// 2. All other scenarios with the first seed, then with the second seed, and so
 //    on. So even a short campaign runs each of them.
 #ifndef WR_SIM_CAMPAIGN_SEED_PLAN_H_
 #define WR_SIM_CAMPAIGN_SEED_PLAN_H_
@@ -17,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/campaign/known_failures.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {
@@ -30,7 +30,12 @@ struct PlannedScenario {
   // Set for the one run in which fuzzing takes a file as it is written: the
   // path of that file. `path` is then only a name.
   std::string as_written{};
+  // Set for a kept failure, which is never fuzzed: the scenarios of the sweep
+  // that it belongs to.
+  std::vector<std::string> kept_for{};
+  std::vector<KnownFailure> known{};  // these do not fail its runs
 
+  bool is_kept() const { return !kept_for.empty(); }
   const std::string& file() const {
     return as_written.empty() ? path : as_written;
   }
@@ -45,11 +50,9 @@ struct PlannedRun {
 class SeedPlan {
  public:
   // Uses the seeds from `first` to `last`, both included. Without `last` the
-  // plan is endless and continues with 0 after 2^64 - 1. `extra`: explicitly
-  // requested runs.
+  // plan is endless and continues with 0 after 2^64 - 1.
   SeedPlan(std::vector<PlannedScenario> scenarios, std::uint64_t first,
-           std::optional<std::uint64_t> last,
-           std::vector<PlannedRun> extra = {});
+           std::optional<std::uint64_t> last);
 
   const std::vector<PlannedScenario>& scenarios() const { return scenarios_; }
   // Null if the plan has no scenario with this path.
@@ -57,18 +60,14 @@ class SeedPlan {
 
   // Returns run number `n`, counted from 0, or nullopt if the plan is shorter.
   std::optional<PlannedRun> At(std::uint64_t n) const;
-  // True if run `n` equals an earlier run. This happens if an explicitly
-  // requested seed is also in the range.
-  bool Repeats(std::uint64_t n) const;
-  // The number of different runs; unset if the plan is endless.
+  // The number of runs; unset if the plan is endless.
   std::optional<std::uint64_t> size() const;
 
  private:
   std::vector<PlannedScenario> scenarios_;
   std::uint64_t first_;
   std::optional<std::uint64_t> last_;
-  std::vector<PlannedRun> named_;                // pinned, then extra
-  std::map<PlannedRun, std::uint64_t> numbers_;  // run -> first index in named_
+  std::vector<PlannedRun> pinned_;
   std::vector<std::size_t> unpinned_;  // indexes of the other scenarios
 };
 

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "sim/scenario/rules/rules.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::sim {
 namespace {
@@ -13,40 +14,6 @@ namespace {
 constexpr std::size_t kUndecidedKept = 3;
 
 constexpr std::size_t kExamplesKept = 3;
-
-FailureKind KindOfOneRun(const RunRecord& record) {
-  FailureKind kind;
-  kind.violation = record.violation;
-  kind.fingerprint = record.fingerprint;
-  kind.rule = record.rule;
-  kind.role = record.role;
-  kind.phase = record.phase;
-  kind.message = record.message;
-  kind.circumstance = record.circumstance;
-  kind.count = 1;
-  kind.examples = {{record.scenario, record.seed, record.severity,
-                    record.events, record.summary}};
-  kind.scenario = record.scenario;
-  kind.seed = record.seed;
-  kind.digest = record.digest;
-  kind.events = record.events;
-  kind.summary = record.summary;
-  for (const std::string& id : record.also) kind.also[id] = record.seed;
-  for (const auto& [site, faults] : record.sites) {
-    if (faults > 0) kind.sites[site] = 1;
-  }
-  return kind;
-}
-
-void AddFailure(const RunRecord& record, FailureKind* kind) {
-  const FailureKind run = KindOfOneRun(record);
-  kind->Merge(run);
-  const auto place = std::find_if(
-      kind->places.begin(), kind->places.end(),
-      [&](const FailureKind& p) { return p.scenario == record.scenario; });
-  (place == kind->places.end() ? kind->places.emplace_back() : *place)
-      .Merge(run);
-}
 
 // Each assertion is a property, so the rules that stand for all are left out.
 NamedCounts PropertiesOf(const RunRecord& record) {
@@ -68,6 +35,14 @@ void Keep(UndecidedRun run, std::vector<UndecidedRun>* runs) {
   if (runs->size() > kUndecidedKept) runs->pop_back();
 }
 
+void AddSteps(const RunRecord& record, ScenarioTally* scenario) {
+  for (const auto& [id, why] : record.missed_steps) {
+    std::string& reason = scenario->steps[id].why_missed;
+    if (reason.empty() || why < reason) reason = why;
+  }
+  for (const std::string& id : record.steps) ++scenario->steps[id].happened;
+}
+
 void AddFunctions(const RunRecord& record, Tally* tally) {
   for (const ReachedFunctions& one : record.new_functions) {
     PackageTally& package = tally->programs[one.program][one.package];
@@ -81,57 +56,53 @@ void AddFunctions(const RunRecord& record, Tally* tally) {
   }
 }
 
-std::string NameOf(const std::string& violation,
-                   const std::string& fingerprint) {
-  const std::string what = violation.substr(violation.find('/') + 1);
-  return fingerprint.empty() ? what : absl::StrCat(what, "-", fingerprint);
-}
-
 }  // namespace
-
-std::string FailureKind::Name() const { return NameOf(violation, fingerprint); }
 
 bool FailureExample::IsBetterThan(const FailureExample& other) const {
   return std::tie(other.severity, events, seed, scenario) <
          std::tie(severity, other.events, other.seed, other.scenario);
 }
 
-void FailureKind::Merge(const FailureKind& other) {
-  const bool better =
-      count == 0 || (!examples.empty() && !other.examples.empty() &&
-                     other.examples[0].IsBetterThan(examples[0]));
-  FailureKind rest = other;
-  if (better) {
-    std::swap(*this, rest);
-    places = std::move(rest.places);
-  }
-  count += rest.count;
-  for (const auto& [site, runs] : rest.sites) sites[site] += runs;
-  for (const auto& [id, lowest] : rest.also) {
-    std::uint64_t& known = also.try_emplace(id, lowest).first->second;
-    known = std::min(known, lowest);
-  }
-  examples.insert(examples.end(), rest.examples.begin(), rest.examples.end());
+void Bucket::Add(const RunRecord& record) {
+  const FailureExample example{record.scenario, record.seed,   record.severity,
+                               record.events,   record.digest, record.summary};
+  signature = record.signature;
+  ++count;
+  for (const Signature& other : record.also) ++also[other];
+  InScenario& place = scenarios[record.scenario];
+  if (++place.count == 1 || example.IsBetterThan(place.example))
+    place.example = example;
+  examples.push_back(example);
   std::ranges::sort(examples, &FailureExample::IsBetterThan);
-  if (examples.size() > kExamplesKept) examples.resize(kExamplesKept);
+  if (examples.size() > kExamplesKept) examples.pop_back();
 }
 
 void Tally::AddProperties(const RunRecord& record) {
+  const auto count = [run = RunName(record.seed, record.scenario)](
+                         std::uint64_t* runs_with_result,
+                         std::optional<RunName>* first) {
+    ++*runs_with_result;
+    if (!*first || run < **first) *first = run;
+  };
   // These include rules that the design never guarantees, which are no checks.
-  for (const std::string& name : record.allowed) ++properties[name].allowed;
+  for (const std::string& name : record.allowed)
+    count(&properties[name].allowed, &properties[name].first_allowed);
   for (const auto& [name, tested] : PropertiesOf(record)) {
     if (absl::c_linear_search(record.allowed, name)) continue;
     PropertyTally& property = properties[name];
-    const bool violated = absl::c_linear_search(record.violated, name);
-    if (tested == 0 && !violated) continue;
-    ++(violated ? property.failed : property.passed);
-    auto& first = violated ? property.first_failed : property.first_passed;
-    const RunName run(record.seed, record.scenario);
-    if (!first || run < *first) first = run;
+    if (!absl::c_linear_search(record.violated, name)) {
+      if (tested > 0) count(&property.passed, &property.first_passed);
+    } else if (record.verdict == RunVerdict::kKnown) {
+      count(&property.known, &property.first_known);
+    } else {
+      count(&property.failed, &property.first_failed);
+    }
   }
 }
 
 void Tally::AddCoverage(const RunRecord& record) {
+  for (const auto& [site, count] : record.sites) sites[site] += count;
+  AddFunctions(record, this);
   seeds_.push_back(record.seed);
   const auto reach = [&](const char* curve, const NamedCounts& items) {
     for (const auto& [item, count] : items) {
@@ -145,7 +116,7 @@ void Tally::AddCoverage(const RunRecord& record) {
   reach("coverage probes reached", record.marks);
   reach("fault sites covered", record.sites);
   if (record.verdict != RunVerdict::kFailed) return;
-  reach("failure buckets", {{NameOf(record.violation, record.fingerprint), 1}});
+  reach("failures", {{FailureName(record.signature), 1}});
 }
 
 std::vector<CoverageCurve> Tally::CoverageOverTime() const {
@@ -173,6 +144,7 @@ bool Tally::Add(const RunRecord& record) {
   simulated_ns += record.simulated_ns;
   real_ns += record.real_ns;
   cpu_ns += record.cpu_ns;
+  probe_cpu_ns += record.probe_cpu_ns;
   ScenarioTally& scenario = scenarios[record.scenario];
   ++scenario.runs;
   scenario.real_ns += record.real_ns;
@@ -187,12 +159,7 @@ bool Tally::Add(const RunRecord& record) {
     ++marks[mark];
     ++scenario.marks[mark];
   }
-  for (const auto& [site, count] : record.sites) sites[site] += count;
-  AddFunctions(record, this);
-  for (const auto& [id, why] : record.missed_steps) {
-    MissedStep& step = scenario.missed_steps[id];
-    if (++step.runs == 1 || why < step.reason) step.reason = why;
-  }
+  AddSteps(record, &scenario);
   for (const auto& [mutant, count] : record.mutants) {
     if (count > 0) ++mutants[mutant];
     scenario.mutants[mutant] += count > 0 ? 1u : 0u;
@@ -222,14 +189,20 @@ bool Tally::Add(const RunRecord& record) {
       ++scenario.inconclusive;
       Keep({record.scenario, record.seed, record.summary}, &undecided);
       return false;
+    case RunVerdict::kKnown:
+      ++known;
+      ++scenario.known;
+      for (const std::string& file : record.known)
+        ++scenario.known_by_file[file];
+      return false;
     case RunVerdict::kFailed:
       break;
   }
   ++failed;
   ++scenario.failed;
-  FailureKind& kind = kinds[NameOf(record.violation, record.fingerprint)];
-  AddFailure(record, &kind);
-  return kind.count == 1;
+  Bucket& bucket = buckets[FailureName(record.signature)];
+  bucket.Add(record);
+  return bucket.count == 1;
 }
 
 std::vector<std::string> Tally::NeverChecked() const {
@@ -238,14 +211,6 @@ std::vector<std::string> Tally::NeverChecked() const {
     const auto property = properties.find(check);
     if (property != properties.end() && property->second.allowed > 0) continue;
     if (count.tested == 0) result.push_back(check);
-  }
-  return result;
-}
-
-std::vector<std::string> Tally::OnlyAllowed() const {
-  std::vector<std::string> result;
-  for (const auto& [name, property] : properties) {
-    if (property.only_allowed()) result.push_back(name);
   }
   return result;
 }
@@ -266,15 +231,6 @@ std::vector<std::string> Tally::UnreachedMutants() const {
     for (const auto& [mutant, reached] : scenario.mutants) {
       if (reached == 0) result.push_back(absl::StrCat(path, ": ", mutant));
     }
-  }
-  return result;
-}
-
-std::map<std::string, FailureKind> Tally::KindsWithRuns() const {
-  std::map<std::string, FailureKind> result = kinds;
-  for (auto& [name, kind] : result) {
-    for (FailureKind& place : kind.places)
-      place.scenario_runs = scenarios.at(place.scenario).runs;
   }
   return result;
 }

@@ -23,47 +23,28 @@ struct FailureExample {
   std::uint64_t seed = 0;
   std::uint64_t severity = 0;
   std::uint64_t events = 0;
+  std::uint64_t digest = 0;  // 0: the run has killed its worker
   std::string summary;
 
   // True if this run is more severe, or else smaller.
   bool IsBetterThan(const FailureExample& other) const;
 };
 
-// A failure bucket: the failures that have the same fingerprint.
-struct FailureKind {
-  std::string violation;
-  std::string fingerprint;
-  std::string rule;
-  std::string role;
-  std::string phase;
-  std::string message;
-  std::string circumstance;
+// The failed runs that have one signature.
+struct Bucket {
+  struct InScenario {
+    std::uint64_t count = 0;
+    FailureExample example;  // the best one
+  };
+
+  Signature signature;
   std::uint64_t count = 0;
-  std::vector<FailureExample> examples;  // a few, the best one first
-  // For each site, the number of these runs in which a fault struck there.
-  std::map<std::string, std::uint64_t> sites;
+  std::vector<FailureExample> examples;         // a few, the best one first
+  std::map<std::string, InScenario> scenarios;  // by PlannedScenario::path
+  // The further violations of these runs, and how many runs have each.
+  std::map<Signature, std::uint64_t> also;
 
-  // The best example.
-  std::string scenario;
-  std::uint64_t seed = 0;
-  std::uint64_t digest = 0;
-  std::uint64_t events = 0;
-  std::string summary;
-  // Further violations of these runs, each with the lowest seed that shows it.
-  std::map<std::string, std::uint64_t> also;
-  bool lists_also = true;  // false in a baseline that an older build wrote
-  // One entry for each scenario that shows the failure. The `places` of these
-  // entries are empty.
-  std::vector<FailureKind> places;
-  // In those entries: how often the scenario ran; 0 if that is unknown.
-  std::uint64_t scenario_runs = 0;
-
-  // A name for people and for files: "lost-ack-7f3a9c".
-  std::string Name() const;
-
-  // Adds the runs of `other`, which has the same fingerprint, but not its
-  // `places`.
-  void Merge(const FailureKind& other);
+  void Add(const RunRecord& record);
 };
 
 // A run that neither passed nor failed.
@@ -74,9 +55,9 @@ struct UndecidedRun {
   auto operator<=>(const UndecidedRun&) const = default;
 };
 
-struct MissedStep {
-  std::uint64_t runs = 0;  // in which it did not happen
-  std::string reason;      // of one of them
+struct StepTally {
+  std::uint64_t happened = 0;  // runs
+  std::string why_missed;      // in one of the others
 };
 
 struct ScenarioTally {
@@ -91,7 +72,10 @@ struct ScenarioTally {
   // Number of runs that reached the mark.
   std::map<std::string, std::uint64_t> marks;
   // By the id of a required step of the timeline.
-  std::map<std::string, MissedStep> missed_steps;
+  std::map<std::string, StepTally> steps;
+  // The runs that are known failures, and how many of them each file matches.
+  std::uint64_t known = 0;
+  std::map<std::string, std::uint64_t> known_by_file;
   // Number of runs that executed the planted bug.
   std::map<std::string, std::uint64_t> mutants;
 };
@@ -109,13 +93,18 @@ using RunName = std::pair<std::uint64_t, std::string>;
 struct PropertyTally {
   std::uint64_t passed = 0;
   std::uint64_t failed = 0;
-  std::uint64_t allowed = 0;  // violated it, but did not fail for that
+  std::uint64_t allowed = 0;  // violated it, which was permitted
+  std::uint64_t known = 0;    // violated it in a known failure
   // Examples: the runs with the lowest seeds.
   std::optional<RunName> first_passed;
   std::optional<RunName> first_failed;
+  std::optional<RunName> first_allowed;
+  std::optional<RunName> first_known;
 
   // True if it was violated, and no run required it to hold.
-  bool only_allowed() const { return allowed > 0 && passed + failed == 0; }
+  bool only_allowed() const {
+    return allowed > 0 && passed + failed + known == 0;
+  }
 };
 
 // How one kind of coverage grew, if the runs are ordered by seed.
@@ -152,13 +141,15 @@ class Tally {
   std::uint64_t inconclusive = 0;
   std::uint64_t untested = 0;  // runs that did not fail but tested nothing
   std::uint64_t expected = 0;  // runs that show their expected violation
+  std::uint64_t known = 0;     // known failures; `failed` does not count them
   std::uint64_t events = 0;
   std::uint64_t operations = 0;
   std::int64_t simulated_ns = 0;
   std::int64_t real_ns = 0;  // summed over workers
   std::int64_t cpu_ns = 0;
-  std::map<std::string, FailureKind> kinds;  // by Name()
-  std::vector<UndecidedRun> undecided;  // the first few, by scenario and seed
+  std::int64_t probe_cpu_ns = 0;          // a part of `cpu_ns`
+  std::map<std::string, Bucket> buckets;  // by FailureName
+  std::vector<UndecidedRun> undecided;    // the first few, by scenario and seed
   std::map<std::string, FaultCounts> faults;
   // Number of runs that reached the mark.
   std::map<std::string, std::uint64_t> marks;
@@ -184,12 +175,10 @@ class Tally {
   std::vector<CoverageCurve> CoverageOverTime() const;
 
   std::uint64_t passed() const {
-    return runs - failed - inconclusive - untested - expected;
+    return runs - failed - inconclusive - untested - expected - known;
   }
   // Checks for which no run had anything to check.
   std::vector<std::string> NeverChecked() const;
-  // Properties that were violated, and that no run required to hold.
-  std::vector<std::string> OnlyAllowed() const;
   // Scenarios that had runs, but none of the runs tested anything.
   std::vector<std::string> Untested() const;
   // Lists, as "PATH: name", the mutants that no run of their scenario executed.
@@ -197,8 +186,6 @@ class Tally {
   // Kinds of fault that never had an effect, although they were idle (see
   // FaultCounts::idle) at least `fired` times.
   std::vector<std::string> WithoutEffect(std::uint64_t fired) const;
-  // A copy of `kinds` with FailureKind::scenario_runs filled in.
-  std::map<std::string, FailureKind> KindsWithRuns() const;
 
  private:
   void AddProperties(const RunRecord& record);

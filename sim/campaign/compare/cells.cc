@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
-#include "sim/triage/files.h"
 #include "sim/harness/system/system.h"
+#include "sim/triage/files.h"
 
 namespace wringer::sim {
 namespace {

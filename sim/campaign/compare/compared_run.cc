@@ -162,7 +162,7 @@ std::string TextOf(const JudgedRun& run, const Violation& violation) {
 // `run`: judged without [expect].
 std::string DefectOf(const JudgedRun& run) {
   for (const Violation& broken : run.verdict.violations) {
-    const Rule rule = broken.result.rule;
+    const Rule rule = broken.rule;
     // The first three are in ComparedRun::dead. A lock without fencing tokens
     // is the guarantee "fencing" of the comparison.
     const bool no_bug =
@@ -171,8 +171,8 @@ std::string DefectOf(const JudgedRun& run) {
         (rule == Rule::kFencing && !run.scenario.workload.fencing) ||
         broken.id == "safety/late-convergence";
     // We do not know what another system guarantees, so we only measure it.
-    const bool measured =
-        IsOfCheck(broken.result) && !TraitsOf(run.scenario).transparent;
+    const bool measured = broken.Get<CheckEvidence>() != nullptr &&
+                          !TraitsOf(run.scenario).transparent;
     if (!broken.waived && !no_bug && !measured) return TextOf(run, broken);
   }
   if (run.result.end == RunEnd::kEventLimit) {
@@ -190,7 +190,7 @@ std::string DefectOf(const JudgedRun& run) {
 // it could not decide.
 void NoteUnmet(const JudgedRun& run, ComparedRun* compared) {
   for (const Violation& broken : run.verdict.violations) {
-    const bool limit = Info(broken.result.rule).kind == RuleKind::kExpectation;
+    const bool limit = Info(broken.rule).kind == RuleKind::kExpectation;
     const bool told = !compared->defect.empty() || !compared->dead.empty();
     if (broken.waived || (told && !limit)) continue;
     compared->unmet = limit ? SummaryOf(run, broken) : TextOf(run, broken);
@@ -198,8 +198,8 @@ void NoteUnmet(const JudgedRun& run, ComparedRun* compared) {
   }
   for (const RuleResult& result : run.verdict.rules) {
     if (result.status != RuleStatus::kUndecided || result.waiver) continue;
-    if (IsOfCheck(result)) {
-      const CheckResult& check = run.verdict.checks[result.evidence];
+    if (run.verdict.CheckOf(result) != nullptr) {
+      const CheckResult& check = *run.verdict.CheckOf(result);
       compared->unmet = absl::StrCat(reports::CheckLabelsOf(check).property,
                                      ": undecided, ", check.summary);
       return;

@@ -1,65 +1,102 @@
 // Writes the summary of a sweep as JSON, Markdown, JUnit and GitHub
 // annotations.
 #include <algorithm>
-#include <optional>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/annotations.h"
+#include "reports/render/bug_report.h"
 #include "reports/render/junit.h"
-#include "sim/campaign/sweep/build_id.h"
 #include "sim/campaign/report/sweep_functions.h"
+#include "sim/campaign/report/sweep_messages.h"
 #include "sim/campaign/report/sweep_properties.h"
 #include "sim/campaign/report/sweep_report.h"
-#include "sim/cli/terminal.h"
-#include "sim/explain/report/bug_report.h"
+#include "sim/campaign/sweep/build_id.h"
+#include "sim/campaign/sweep/drawn_run.h"
 #include "sim/explain/report/program.h"
+#include "sim/triage/signature.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using reports::JsonWriter;
-using sim::ComparedKind;
-using sim::KindStatus;
-using sim::Tally;
 
-constexpr std::size_t kMarkdownKinds = 50;
+using reports::Prose;
 
-void WriteKinds(const sim::SweepOutcome& o, JsonWriter* json) {
-  json->Key("kinds").Array();
-  for (const ComparedKind& listed : o.kinds) {
-    const sim::FailureKind& kind = listed.kind;
-    json->Object().Field("name", kind.Name());
-    json->Field("status", sim::KindStatusName(listed.status));
-    json->Field("violation", kind.violation);
-    json->Field("fingerprint", kind.fingerprint);
-    json->Field("rule", kind.rule).Field("role", kind.role);
-    json->Field("phase", kind.phase).Field("count", kind.count);
-    json->Field("scenario", kind.scenario);
-    json->Field("seed", sim::SeedText(kind.seed));
-    json->Key("digest").Hex(kind.digest);
-    json->Field("summary", kind.summary).Field("message", kind.message);
-    json->Field("circumstance", kind.circumstance).Key("examples").Array();
-    for (const sim::FailureExample& example : kind.examples) {
+// GitHub refuses a job summary of more than 1 MiB.
+constexpr std::size_t kMarkdownFailures = 50;
+
+void WriteBuckets(const SweepOutcome& o, JsonWriter* json) {
+  json->Key("buckets").Array();
+  for (const SweepFailure& failure : o.failures) {
+    const Bucket& bucket = *failure.bucket;
+    const FailureExample& best = bucket.examples[0];
+    json->Object()
+        .Field("name", failure.name)
+        .Field("violation", bucket.signature.rule);
+    json->Field("fingerprint", FingerprintOf(bucket.signature));
+    WriteSignature(bucket.signature, &json->Key("signature"));
+    json->Field("count", bucket.count).Field("scenario", best.scenario);
+    json->Field("seed", SeedText(best.seed)).Key("digest").Hex(best.digest);
+    json->Field("summary", best.summary).Field("headline", failure.headline);
+    json->Field("directory", failure.directory).Field("repro", failure.replay);
+    json->Key("examples").Array();
+    for (const FailureExample& example : bucket.examples) {
       json->Object().Field("scenario", example.scenario);
-      json->Field("seed", sim::SeedText(example.seed));
-      json->Field("severity", example.severity);
-      json->Field("summary", example.summary).End();
+      json->Field("seed", SeedText(example.seed))
+          .Field("severity", example.severity);
+      json->Field("summary", example.summary);
+      json->Field("repro", ReplayOf(o, {example.seed, example.scenario})).End();
     }
-    json->End();
-    const auto replay = o.replays.find(listed.Id());
-    if (replay != o.replays.end()) {
-      json->Field("repro", replay->second);
+    json->End().Key("also").Array();
+    for (const auto& [signature, runs] : bucket.also) {
+      json->Object().Field("name", FailureName(signature));
+      WriteSignature(signature, &json->Key("signature"));
+      json->Field("count", runs).End();
+    }
+    json->End().End();
+  }
+  json->End();
+}
+
+void WriteKnown(const SweepOutcome& o, JsonWriter* json) {
+  json->Key("known").Array();
+  for (const KnownResult& known : o.known) {
+    json->Object()
+        .Field("file", known.failure->path)
+        .Field("reason", known.failure->spec.reason);
+    json->Field("runs", known.runs).Field("stale", known.stale);
+    json->Field("broad_rules", known.broad_rules).Key("excess");
+    if (known.excess) {
+      json->Object().Field("scenario", known.excess->scenario);
+      json->Field("matched", known.excess->matched)
+          .Field("runs", known.excess->runs)
+          .End();
+    } else {
+      json->Null();
     }
     json->End();
   }
   json->End();
 }
 
-void WriteCoverage(const sim::SweepOutcome& o, JsonWriter* json) {
+void WriteEnvironment(const SweepOutcome& o, JsonWriter* json) {
+  json->Key("environment").Object().Field("real_ns", o.real_ns);
+  json->Field("runs_real_ns", o.tally->real_ns).Key("cpu_ns").Object();
+  json->Field("total", o.cpu.total_ns()).Field("runs", o.cpu.runs_ns);
+  json->Field("probes", o.cpu.probes_ns).Field("replays", o.cpu.replays_ns);
+  json->Field("failures", o.cpu.failures_ns)
+      .Field("other", o.cpu.other_ns)
+      .End();
+  json->Field("workers", std::int64_t{o.workers})
+      .Field("results", o.folder)
+      .End();
+}
+
+void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
   json->Key("faults").Object();
   for (const auto& [kind, n] : o.tally->faults) {
     json->Key(kind).Object().Field("planned", n.planned);
@@ -81,7 +118,7 @@ void WriteCoverage(const sim::SweepOutcome& o, JsonWriter* json) {
   json->End();
   std::size_t possible = 0;
   json->Field("marks_not_reached",
-              sim::MarksNotReached(*o.plan, *o.tally, &possible));
+              MarksNotReached(*o.plan, *o.tally, &possible));
   json->Key("checks").Object();
   for (const auto& [check, count] : o.tally->checks) {
     json->Key(check).Object().Field("runs", count.runs);
@@ -95,7 +132,7 @@ void WriteCoverage(const sim::SweepOutcome& o, JsonWriter* json) {
   json->Field("untested_scenarios", o.untested);
   json->Field("unreached_mutants", o.unreached);
   json->Key("missed_steps").Array();
-  for (const sim::StepCoverage& step : o.steps) {
+  for (const StepCoverage& step : o.steps) {
     json->Object().Field("scenario", step.file).Field("step", step.id);
     json->Field("happened", step.happened).Field("runs", step.runs);
     json->Field("reason", step.reason).End();
@@ -105,202 +142,201 @@ void WriteCoverage(const sim::SweepOutcome& o, JsonWriter* json) {
   json->End();
 }
 
-// Returns the first failure bucket that makes the scenario at `path` fail,
-// with a run of this scenario as its example.
-std::optional<ComparedKind> BlamedKind(const sim::SweepOutcome& o,
-                                       const std::string& path) {
-  for (const ComparedKind& listed : o.kinds) {
-    const bool counts =
-        listed.status == KindStatus::kNew ||
-        (listed.status == KindStatus::kOngoing && !o.baseline_asked);
-    if (!counts) continue;
-    if (listed.kind.scenario == path) return listed;
-    for (const sim::FailureKind& place : listed.kind.places) {
-      if (place.scenario != path) continue;
-      return ComparedKind{listed.status, place, listed.new_elsewhere};
-    }
-  }
-  return std::nullopt;
+// For a reader who has the repository, but perhaps not the results directory.
+std::string FailureDetails(const SweepOutcome& o, const SweepFailure& failure,
+                           const FailureExample& example) {
+  const std::string story = StoryText(failure);
+  return absl::StrCat(
+      failure.headline, "\nSeen ", SeenText(o, *failure.bucket), "\n\n",
+      story.empty() ? failure.name + "\n" : story, "\nRepeat: ", failure.replay,
+      "\nAs found: ", ReplayOf(o, {example.seed, example.scenario}), "\n");
 }
 
-reports::JUnitCase CaseOf(const sim::SweepOutcome& o,
-                          const sim::PlannedScenario& planned) {
+void AddFailures(const SweepOutcome& o, const std::string& path,
+                 reports::JUnitCase* c) {
+  for (const SweepFailure& failure : o.failures) {
+    const auto place = failure.bucket->scenarios.find(path);
+    if (place == failure.bucket->scenarios.end()) continue;
+    const FailureExample& example = place->second.example;
+    absl::StrAppend(&c->failure_text, c->failure.empty() ? "" : "\n",
+                    FailureDetails(o, failure, example));
+    if (!c->failure.empty()) continue;
+    c->failure = failure.headline;
+    c->failure_type = failure.bucket->signature.rule;
+    c->properties.push_back({"seed", SeedText(example.seed)});
+    c->properties.push_back(
+        {"digest", absl::StrFormat("%016x", example.digest)});
+    c->properties.push_back(
+        {"fingerprint", FingerprintOf(failure.bucket->signature)});
+  }
+}
+
+// Empty if the scenario has simply passed.
+std::string WhySkipped(const PlannedScenario& planned,
+                       const ScenarioTally& ran) {
+  if (ran.inconclusive > 0) return Plural(ran.inconclusive, "inconclusive run");
+  if (ran.untested == ran.runs)
+    return "no run tested anything: " + ran.untested_because;
+  if (ran.known == 0) return "";
+  std::string text = absl::StrCat("known failures in ", CountText(ran.known),
+                                  " of ", Plural(ran.runs, "run"));
+  for (const auto& [path, spec] : planned.known) {
+    if (ran.known_by_file.contains(path))
+      absl::StrAppend(&text, "; ", path, spec.reason.empty() ? "" : ": ",
+                      spec.reason);
+  }
+  return text;
+}
+
+reports::JUnitCase CaseOf(const SweepOutcome& o,
+                          const PlannedScenario& planned) {
   reports::JUnitCase c;
   c.name = planned.path;
   c.group = "wringer";
-  const auto ran = o.tally->scenarios.find(planned.path);
-  if (ran == o.tally->scenarios.end()) {
+  const auto found = o.tally->scenarios.find(planned.path);
+  if (found == o.tally->scenarios.end()) {
     c.skipped = "no run within the budget";
     return c;
   }
-  c.real_ns = ran->second.real_ns;
-  c.properties = {{"runs", absl::StrCat(ran->second.runs)},
-                  {"failed", absl::StrCat(ran->second.failed)}};
-  if (ran->second.expected > 0) {
-    c.properties.push_back(
-        {"expected_violations", absl::StrCat(ran->second.expected)});
-  }
-  if (const auto listed = BlamedKind(o, planned.path)) {
-    const sim::FailureKind& kind = listed->kind;
-    c.failure = absl::StrCat(kind.violation, ": ", kind.summary);
-    c.failure_type = kind.violation;
-    c.failure_text = KindStory(o, *listed);
-    c.properties.push_back({"seed", sim::SeedText(kind.seed)});
-    c.properties.push_back({"digest", absl::StrFormat("%016x", kind.digest)});
-    c.properties.push_back({"fingerprint", kind.fingerprint});
-  } else if (ran->second.inconclusive > 0) {
-    c.skipped =
-        absl::StrCat(sim::Plural(ran->second.inconclusive, "inconclusive run"));
-  } else {
-    for (const std::string& gap : NotTested(o)) {
-      if (absl::StartsWith(gap, planned.path + ": ")) c.skipped = gap;
-    }
-  }
+  const ScenarioTally& ran = found->second;
+  c.real_ns = ran.real_ns;
+  c.properties = {{"runs", absl::StrCat(ran.runs)},
+                  {"failed", absl::StrCat(ran.failed)}};
+  if (ran.expected > 0)
+    c.properties.push_back({"expected_violations", absl::StrCat(ran.expected)});
+  AddFailures(o, planned.path, &c);
+  if (c.failure.empty()) c.skipped = WhySkipped(planned, ran);
   return c;
 }
 
-// Returns a test case for failures that belong to no single scenario, such as a
-// fault without effect, a missed mark or an incomplete sweep.
-reports::JUnitCase SelfTestCase(const sim::SweepOutcome& o) {
+// The test case for what belongs to no single run, such as a fault without
+// effect or an incomplete sweep. CI servers show skipped cases as a success, so
+// this one also fails for an inconclusive sweep.
+reports::JUnitCase SelfTestCase(const SweepOutcome& o) {
   reports::JUnitCase c;
   c.name = "self-test";
   c.group = "wringer";
-  for (const std::string& problem : CoverageGaps(o)) {
-    absl::StrAppend(&c.failure_text, problem, "\n");
+  for (const SweepProblem& problem : SweepProblems(o)) {
+    const std::string line = absl::StrCat(problem.label, ": ", problem.text);
+    if (c.failure.empty()) c.failure = line;
+    absl::StrAppend(&c.failure_text, line, "\n");
   }
-  for (const std::string& name : o.unstable) {
-    absl::StrAppend(&c.failure_text, name, " is not deterministic\n");
-  }
-  if (o.interrupted) c.failure_text += "the sweep was interrupted\n";
-  if (!o.lost.empty()) {
-    absl::StrAppend(&c.failure_text, sim::Plural(o.lost.size(), "run"),
-                    " lost\n");
-  }
-  for (const sim::Part& part : o.missing) {
-    absl::StrAppend(&c.failure_text, "part ", part.number, " is missing\n");
-  }
-  if (o.tally->runs == 0) c.failure_text += "no runs were executed\n";
-  // CI systems show skipped cases as a success, but such a sweep is none.
-  if (c.failure_text.empty() && o.exit_code() == sim::kInconclusive) {
-    c.failure_text =
-        absl::StrCat("the sweep is inconclusive: ", SweepCounts(o), "\n");
-    for (const std::string& gap : NotTested(o)) {
-      absl::StrAppend(&c.failure_text, "not tested: ", gap, "\n");
-    }
-  }
-  if (!c.failure_text.empty()) {
+  const ExitCode code = o.exit_code();
+  if (code != kHeld && code != kFinding) {
     c.failure = SweepVerdict(o);
-    c.failure_type = "self-test";
+    absl::StrAppend(&c.failure_text, o.divergence, Plural(o.tally->runs, "run"),
+                    ": ", SweepCounts(o), "\n");
   }
+  if (!c.failure.empty()) c.failure_type = "self-test";
   return c;
+}
+
+// An indented code block, which no text of a program can end.
+std::string IndentedBlock(Slice lines) {
+  std::string text = "\n";
+  for (const Slice line :
+       absl::StrSplit(lines, absl::ByAnyChar("\r\n"), absl::SkipEmpty()))
+    absl::StrAppend(&text, "    ", line, "\n");
+  return text;
+}
+
+std::string FailureMarkdown(const SweepOutcome& o,
+                            const SweepFailure& failure) {
+  const FailureExample& example = failure.bucket->examples[0];
+  return absl::StrCat(
+      "\n#### ", Prose(failure.headline), "\n\n", failure.name, ", seen ",
+      Prose(SeenText(o, *failure.bucket)), ".\n",
+      IndentedBlock(StoryText(failure) + "  As found      " +
+                    ReplayOf(o, {example.seed, example.scenario})));
+}
+
+void AddParagraphs(Slice label, const std::vector<std::string>& lines,
+                   std::string* text) {
+  for (const std::string& line : lines)
+    absl::StrAppend(text, "\n", label, ": ", Prose(line), "\n");
 }
 
 }  // namespace
 
-std::string SweepJson(const sim::SweepOutcome& o) {
+std::string SweepJson(const SweepOutcome& o) {
   const Tally& t = *o.tally;
   std::string out;
   JsonWriter json(&out);
-  json.Object().Field("format", "wringer-sweep-1");
-  json.Field("build", sim::BuildId());
-  json.Field("passed", o.exit_code() == sim::kHeld);
+  json.Object().Field("format", "wringer-sweep-2");
+  json.Field("build", BuildId());
+  json.Field("passed", o.exit_code() == kHeld);
   json.Field("exit_code", std::int64_t{o.exit_code()});
+  const auto [word, reason] = HeadlineOf(o);
+  json.Field("result", word).Field("headline", reason);
   json.Field("runs", t.runs).Field("resumed", o.resumed);
-  json.Field("failed", t.failed).Field("inconclusive", t.inconclusive);
+  json.Field("failed", t.failed)
+      .Field("known_runs", t.known)
+      .Field("inconclusive", t.inconclusive);
   json.Field("untested", t.untested).Field("expected_violations", t.expected);
   json.Field("events", t.events).Field("operations", t.operations);
   json.Field("simulated_ns", t.simulated_ns);
-  WriteKinds(o, &json);
+  WriteBuckets(o, &json);
+  WriteKnown(o, &json);
   WriteCoverage(o, &json);
   WriteProperties(o, &json);
   json.Field("without_effect", o.without_effect);
   json.Field("marks_missed", o.marks_missed);
-  json.Field("notes", SweepCaveats(o));
+  json.Field("notes", SweepNotes(o)).Field("warnings", SweepWarnings(o));
   json.Field("not_deterministic", o.unstable);
   json.Field("lost", std::uint64_t{o.lost.size()});
   json.Key("missing_parts").Array();
-  for (const sim::Part& part : o.missing) json.Uint(part.number);
+  for (const Part& part : o.missing) json.Uint(part.number);
   json.End();
-  json.Key("environment").Object().Field("real_ns", o.real_ns);
-  json.Field("runs_real_ns", t.real_ns).Field("runs_cpu_ns", t.cpu_ns);
-  json.Field("workers", std::int64_t{o.workers});
-  json.Field("results", o.folder);
-  json.Field("baseline", o.baseline).End().End();
+  WriteEnvironment(o, &json);
+  json.End();
   return out;
 }
 
-std::string SweepMarkdown(const sim::SweepOutcome& o) {
-  const Tally& t = *o.tally;
+std::string SweepMarkdown(const SweepOutcome& o) {
   std::string text =
-      absl::StrCat("### wringer sweep: ", SweepVerdict(o), "\n\n",
-                   sim::Plural(t.runs, "run"), ", ", SweepCounts(o), "; ",
-                   SweepSpeed(o), "; build ", sim::Build().commit, "\n");
-  for (const std::string& problem : CoverageGaps(o)) {
-    absl::StrAppend(&text, "\nFailed: ", sim::Prose(problem), "\n");
-  }
-  for (const std::string& gap : NotTested(o)) {
-    absl::StrAppend(&text, "\nNot tested: ", gap, "\n");
-  }
-  for (const std::string& caveat : SweepCaveats(o)) {
-    absl::StrAppend(&text, "\nNote: ", caveat, "\n");
-  }
-  if (!o.kinds.empty()) {
-    absl::StrAppend(&text, "\n| | bucket | seen | summary | to reproduce |\n",
-                    "|---|---|---|---|---|\n");
-  }
-  const std::size_t shown = std::min(o.kinds.size(), kMarkdownKinds);
-  for (std::size_t i = 0; i < shown; ++i) {
-    const ComparedKind& listed = o.kinds[i];
-    const auto replay = o.replays.find(listed.Id());
-    const auto cell = [](Slice words) {
-      return absl::StrReplaceAll(words, {{"|", "\\|"}});
-    };
-    absl::StrAppend(&text, "| ", sim::KindStatusName(listed.status), " | ",
-                    listed.kind.Name(), " | ", listed.kind.count, "x | ",
-                    sim::Prose(listed.kind.summary), " | ",
-                    replay == o.replays.end()
-                        ? ""
-                        : absl::StrCat("`", cell(replay->second), "`"),
-                    " |\n");
-  }
-  if (o.kinds.size() > shown) {
-    absl::StrAppend(&text, "\nand ", o.kinds.size() - shown, " more\n");
-  }
+      absl::StrCat("### wringer sweep: ", Prose(SweepVerdict(o)), "\n\n",
+                   Plural(o.tally->runs, "run"), ": ", SweepCounts(o), ". ",
+                   SweepTime(o), ". Build ", Build().commit, ".\n");
+  for (const SweepProblem& problem : SweepProblems(o))
+    AddParagraphs(problem.label, {problem.text}, &text);
+  AddParagraphs("Warning", SweepWarnings(o), &text);
+  AddParagraphs("Known", KnownFailures(o), &text);
+  AddParagraphs("Permitted", PermittedViolations(o, /*all=*/false), &text);
+  AddParagraphs("Note", SweepNotes(o), &text);
+  const std::size_t shown = std::min(o.failures.size(), kMarkdownFailures);
+  for (std::size_t i = 0; i < shown; ++i)
+    text += FailureMarkdown(o, o.failures[i]);
+  if (o.failures.size() > shown)
+    absl::StrAppend(&text, "\nand ", o.failures.size() - shown, " more\n");
   return text + PropertiesMarkdown(o);
 }
 
-std::string SweepJUnit(const sim::SweepOutcome& o) {
+std::string SweepJUnit(const SweepOutcome& o) {
   reports::JUnitSuite suite;
   suite.name = "wringer sweep";
   suite.real_ns = o.real_ns;
-  suite.properties = {{"build", sim::BuildId()}};
-  for (const sim::PlannedScenario& planned : o.plan->scenarios()) {
+  suite.properties = {{"build", BuildId()}};
+  for (const PlannedScenario& planned : o.plan->scenarios()) {
     suite.cases.push_back(CaseOf(o, planned));
   }
   suite.cases.push_back(SelfTestCase(o));
   return reports::JUnitXml(suite);
 }
 
-std::string SweepAnnotations(const sim::SweepOutcome& o) {
+std::string SweepAnnotations(const SweepOutcome& o) {
   std::vector<reports::Annotation> notes;
-  for (const ComparedKind& listed : o.kinds) {
-    if (listed.status == KindStatus::kGone) continue;
-    reports::Annotation note;
-    const bool blamed = listed.status == KindStatus::kNew || !o.baseline_asked;
-    note.level = blamed ? "error" : "warning";
-    note.title = listed.kind.Name();
-    note.text = KindStory(o, listed);
-    note.file = listed.kind.scenario;
-    notes.push_back(std::move(note));
+  for (const SweepFailure& failure : o.failures) {
+    const FailureExample& example = failure.bucket->examples[0];
+    const std::string& file = o.plan->Find(example.scenario)->file();
+    notes.push_back({"error", failure.name, FailureDetails(o, failure, example),
+                     file == kSwarmPath ? "" : file});
   }
   const reports::JUnitCase self_test = SelfTestCase(o);
-  if (!self_test.failure.empty()) {
-    reports::Annotation note;
-    note.title = "wringer self-test";
-    note.text = self_test.failure_text;
-    notes.push_back(std::move(note));
-  }
+  if (!self_test.failure.empty())
+    notes.push_back({"error", "wringer self-test", self_test.failure_text, ""});
+  for (const std::string& warning : SweepWarnings(o))
+    notes.push_back({"warning", "wringer", warning, ""});
   return reports::GithubAnnotations(notes);
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

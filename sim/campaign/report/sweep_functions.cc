@@ -9,12 +9,10 @@
 #include "absl/strings/str_format.h"
 #include "sim/explain/report/program.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
-using Packages = std::map<std::string, sim::PackageTally>;
-
-constexpr std::size_t kPackagesShown = 5;
+using Packages = std::map<std::string, PackageTally>;
 
 struct Totals {
   std::uint64_t functions = 0;
@@ -53,40 +51,33 @@ std::vector<const Packages::value_type*> OwnPackages(const std::string& program,
 
 }  // namespace
 
-std::string FunctionsText(const sim::Tally& tally, bool verbose) {
-  std::string text;
+std::vector<std::string> FunctionLines(const Tally& tally, bool verbose) {
+  std::vector<std::string> lines;
   for (const auto& [path, packages] : tally.programs) {
     const std::string program = path.substr(path.rfind('/') + 1);
     const Totals totals = TotalsOf(packages);
-    absl::StrAppend(&text, " code     ", program, ": ",
-                    sim::CountText(totals.reached), " of ",
-                    sim::CountText(totals.functions),
-                    " functions reached; nothing new after seed ",
-                    sim::SeedText(totals.last_new_seed), "\n");
-    const auto own = OwnPackages(program, packages);
-    const std::size_t shown =
-        verbose ? own.size() : std::min(own.size(), kPackagesShown);
-    for (std::size_t i = 0; i < shown; ++i) {
-      const auto& [name, package] = *own[i];
-      absl::StrAppendFormat(&text, "          %6s of %-6s %s\n",
-                            sim::CountText(package.first_seeds.size()),
-                            sim::CountText(package.functions), name);
-    }
-    if (shown < own.size()) {
-      absl::StrAppend(&text, "          -v lists ",
-                      sim::Plural(own.size() - shown, "more package"), "\n");
+    lines.push_back(absl::StrCat(program, ": ", CountText(totals.reached),
+                                 " of ", CountText(totals.functions),
+                                 " functions reached; nothing new after seed ",
+                                 SeedText(totals.last_new_seed)));
+    if (!verbose) continue;
+    for (const auto* own : OwnPackages(program, packages)) {
+      const auto& [name, package] = *own;
+      lines.push_back(absl::StrFormat("%6s of %-6s %s",
+                                      CountText(package.first_seeds.size()),
+                                      CountText(package.functions), name));
     }
   }
-  return text;
+  return lines;
 }
 
-void WriteFunctions(const sim::Tally& tally, reports::JsonWriter* json) {
+void WriteFunctions(const Tally& tally, reports::JsonWriter* json) {
   json->Object();
   for (const auto& [path, packages] : tally.programs) {
     const Totals totals = TotalsOf(packages);
     json->Key(path).Object().Field("functions", totals.functions);
     json->Field("reached", totals.reached);
-    json->Field("last_new_seed", sim::SeedText(totals.last_new_seed));
+    json->Field("last_new_seed", SeedText(totals.last_new_seed));
     json->Key("packages").Object();
     for (const auto& [name, package] : packages) {
       json->Key(name).Object().Field("functions", package.functions);
@@ -97,4 +88,4 @@ void WriteFunctions(const sim::Tally& tally, reports::JsonWriter* json) {
   json->End();
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

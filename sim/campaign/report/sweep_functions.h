@@ -4,19 +4,20 @@
 #define WR_SIM_CAMPAIGN_REPORT_SWEEP_FUNCTIONS_H_
 
 #include <string>
+#include <vector>
 
 #include "reports/history/json_writer.h"
 #include "sim/campaign/tally.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
-// For each program, its total and its own packages with the most unreached
-// functions; all of its own packages if `verbose`. "" if there is no program.
-std::string FunctionsText(const sim::Tally& tally, bool verbose);
+// A line for each program. If `verbose`, its own packages follow, those with
+// the most unreached functions first.
+std::vector<std::string> FunctionLines(const Tally& tally, bool verbose);
 
 // Writes an object that has all packages of each program.
-void WriteFunctions(const sim::Tally& tally, reports::JsonWriter* json);
+void WriteFunctions(const Tally& tally, reports::JsonWriter* json);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_REPORT_SWEEP_FUNCTIONS_H_

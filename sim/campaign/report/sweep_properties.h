@@ -8,18 +8,18 @@
 #include "reports/history/json_writer.h"
 #include "sim/campaign/sweep/sweep_outcome.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
-// In all formats, failing properties come first, and then untested ones.
-std::string PropertiesHtml(const sim::SweepOutcome& outcome);
-std::string PropertiesMarkdown(const sim::SweepOutcome& outcome);
+// In all formats, failing properties come first, then those whose violations
+// are known or permitted, then untested ones.
+std::string PropertiesHtml(const SweepOutcome& outcome);
+std::string PropertiesMarkdown(const SweepOutcome& outcome);
 // Writes the members "properties" and "coverage_over_time".
-void WriteProperties(const sim::SweepOutcome& outcome,
-                     reports::JsonWriter* json);
+void WriteProperties(const SweepOutcome& outcome, reports::JsonWriter* json);
 
-// A section with one chart for each sim::CoverageCurve.
-std::string CoverageHtml(const sim::Tally& tally);
+// A section with one chart for each CoverageCurve.
+std::string CoverageHtml(const Tally& tally);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_REPORT_SWEEP_PROPERTIES_H_

@@ -27,9 +27,9 @@ bool Reached(const RunRecord& record) {
   }
   // The counters of a run that died are lost. Assume that the mutant was
   // reached, because it is the most likely cause.
-  return record.violation == "engine/crash" ||
-         record.violation == "engine/hang" ||
-         record.violation == "engine/memory";
+  return record.signature.rule == "engine/crash" ||
+         record.signature.rule == "engine/hang" ||
+         record.signature.rule == "engine/memory";
 }
 
 // The smallest value that is at least as great as `percent` of the values.
@@ -103,7 +103,7 @@ MutantScore ScoreBoard::Of(std::size_t mutant) const {
     score.simulated_ns += record.simulated_ns;
     if (!detects) continue;
     score.seed = seed;
-    score.check = record.violation;
+    score.check = record.signature.rule;
     break;  // ignore later runs
   }
   return score;

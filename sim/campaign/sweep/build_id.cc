@@ -3,8 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "engine/base/hash.h"
-#include "sim/triage/files.h"
 #include "sim/explain/report/program.h"
+#include "sim/triage/files.h"
 
 namespace wringer::sim {
 

@@ -4,12 +4,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "sim/triage/files.h"
 #include "sim/campaign/sweep/generated_run.h"
-#include "sim/triage/worker_pool.h"
 #include "sim/explain/report/program.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_folder.h"
+#include "sim/triage/files.h"
+#include "sim/triage/worker_pool.h"
 
 namespace wringer::sim {
 namespace {
@@ -83,35 +83,13 @@ std::string SwarmWords(const SwarmFlags& flags) {
                       flags.feature);
 }
 
-std::vector<std::string> RunWords(const SwarmFlags& flags,
-                                  const std::vector<std::string>& settings) {
-  std::vector<std::string> words =
-      absl::StrSplit(SwarmWords(flags), ' ', absl::SkipEmpty());
-  if (flags.on) words.insert(words.begin(), "--swarm");
-  AppendSetFlags(settings, &words);
-  return words;
-}
-
-bool ReadRunWords(const std::vector<std::string>& words, SwarmFlags* flags,
-                  std::vector<std::string>* settings) {
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const bool more = i + 1 < words.size();
-    if (words[i] == "--swarm") {
-      flags->on = true;
-    } else if (words[i] == "--beyond") {
-      flags->beyond = true;
-    } else if ((words[i] == "--replication" || words[i] == "--model") && more) {
-      // Older versions wrote these flags into a corpus.
-      settings->push_back("replication.model=" + words[++i]);
-    } else if (words[i] == "--feature" && more) {
-      flags->feature = words[++i];
-    } else if (words[i] == "--set" && more) {
-      settings->push_back(words[++i]);
-    } else {
-      return false;
-    }
-  }
-  return true;
+std::string RunLine(Slice command, const SwarmFlags& swarm,
+                    const std::string& path, std::uint64_t seed,
+                    const std::vector<std::string>& settings) {
+  return absl::StrCat(ProgramName(), " ", swarm.on ? "fuzz" : command,
+                      SwarmWords(swarm),
+                      path.empty() ? "" : " " + ShellQuoted(path), " --seed ",
+                      SeedText(seed), SetFlags(settings));
 }
 
 }  // namespace wringer::sim

@@ -43,14 +43,10 @@ ParseResult ScenarioOfFatalSeed(const SwarmFlags& flags, const Scenario& base,
 // The flags for a command line that the user may paste, such as " --beyond".
 std::string SwarmWords(const SwarmFlags& flags);
 
-// The arguments, other than scenario and seed, that define a run in a corpus:
-// {"--swarm", "--set", "a=b"}.
-std::vector<std::string> RunWords(const SwarmFlags& flags,
-                                  const std::vector<std::string>& settings);
-
-// Parses the result of RunWords. Returns false for any other argument.
-bool ReadRunWords(const std::vector<std::string>& words, SwarmFlags* flags,
-                  std::vector<std::string>* settings);
+// A command line for one run. `path` is empty if there is no scenario file.
+std::string RunLine(Slice command, const SwarmFlags& swarm,
+                    const std::string& path, std::uint64_t seed,
+                    const std::vector<std::string>& settings);
 
 }  // namespace wringer::sim
 

@@ -26,6 +26,32 @@ struct PartFlags {
   std::string part;         // --part K/N: make only these runs
 };
 
+struct SweepOptions {
+  std::vector<std::string> scenarios;
+  SwarmFlags swarm;
+  std::uint64_t first_seed = 1;
+  // Unset: the sweep ends with --for or --runs, or else after 100 seeds.
+  std::optional<std::uint64_t> last_seed;
+  std::optional<std::int64_t> real_ns;        // --for
+  std::optional<std::uint64_t> runs;          // --runs
+  bool began_with_budget = false;             // resumed: had --for or --runs
+  int workers = 0;                            // 0: one for each core
+  std::optional<std::uint64_t> worker_bytes;  // unset: 2 GiB
+  // A run that takes longer counts as hung. Unset: the limits of the scenarios.
+  std::optional<std::int64_t> run_ns;
+  std::vector<std::string> settings;
+  bool seeds_from_commit = false;
+  PartFlags parts;
+  std::string resume;   // continue the campaign of this results directory
+  bool force = false;   // --resume even if the build is different
+  std::string junit;    // write JUnit XML here
+  std::string html;     // write an HTML page here
+  bool github = false;  // print annotations for GitHub on stdout
+  bool jsonl = false;   // print each run record on stdout when it is complete
+  std::optional<std::uint64_t> reruns;  // --reruns, for each failure
+  std::size_t keep_runs = 20;
+};
+
 struct CompareOptions {
   std::string scenario;
   std::vector<std::string> axes;      // --axis KEY=A,B; instead of the [matrix]

@@ -4,11 +4,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
+#include "sim/campaign/run_and_judge.h"
 #include "sim/campaign/sweep/drawn_run.h"
 #include "sim/campaign/sweep/generated_run.h"
-#include "sim/campaign/run_and_judge.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::sim {
 namespace {
@@ -38,11 +39,6 @@ std::vector<const ScenarioTally*> TalliesOf(const std::string& file,
 
 }  // namespace
 
-std::size_t SweepOutcome::Count(KindStatus status) const {
-  return static_cast<std::size_t>(absl::c_count_if(
-      kinds, [&](const ComparedKind& k) { return k.status == status; }));
-}
-
 std::size_t SweepOutcome::NeverRan() const {
   const auto& scenarios = plan->scenarios();
   return static_cast<std::size_t>(
@@ -51,9 +47,9 @@ std::size_t SweepOutcome::NeverRan() const {
       }));
 }
 
-std::size_t SweepOutcome::Blamed() const {
-  const std::size_t fresh = Count(KindStatus::kNew);
-  return baseline_asked ? fresh : fresh + Count(KindStatus::kOngoing);
+bool SweepOutcome::HasExcess() const {
+  return absl::c_any_of(
+      known, [](const KnownResult& one) { return one.excess.has_value(); });
 }
 
 bool SweepOutcome::HasCoverageGap() const {
@@ -65,7 +61,7 @@ bool SweepOutcome::HasCoverageGap() const {
 ExitCode SweepOutcome::exit_code() const {
   if (interrupted) return kInterrupted;
   if (!unstable.empty()) return kNotDeterministic;
-  if (Blamed() > 0) return kFinding;
+  if (tally->failed > 0 || HasExcess()) return kFinding;
   if (!lost.empty() || !missing.empty()) return kToolFailed;
   if (HasCoverageGap()) return kInconclusive;
   // A sweep with unfinished work is not a success.
@@ -75,7 +71,7 @@ ExitCode SweepOutcome::exit_code() const {
   const auto tested = [this](Rule rule) {
     return tally->checks.contains(std::string(Info(rule).id));
   };
-  return tally->operations > 0 || tested(Rule::kAlways) ||
+  return tally->operations > 0 || tally->known > 0 || tested(Rule::kAlways) ||
                  tested(Rule::kInTheEnd)
              ? kHeld
              : kInconclusive;
@@ -105,6 +101,51 @@ std::vector<std::string> MarksMissed(const SeedPlan& plan, const Tally& tally) {
   return missed;
 }
 
+std::vector<KnownResult> KnownResults(const SeedPlan& plan,
+                                      const Tally& tally) {
+  std::map<std::string, KnownResult> results;
+  for (const PlannedScenario& planned : plan.scenarios()) {
+    const auto ran = tally.scenarios.find(planned.path);
+    for (const KnownFailure& known : planned.known) {
+      KnownResult& result = results[known.path];
+      result.failure = &known;
+      if (ran == tally.scenarios.end()) continue;
+      const auto counted = ran->second.known_by_file.find(known.path);
+      const std::uint64_t matched =
+          counted == ran->second.known_by_file.end() ? 0 : counted->second;
+      if (planned.path == known.path)
+        result.stale = matched + ran->second.failed == 0;
+      if (planned.is_kept()) continue;
+      result.runs += matched;
+      const std::optional<Ppm>& rate = known.spec.max_rate;
+      if (rate && ExceedsRate(matched, ran->second.runs, *rate))
+        result.excess = {planned.path, matched, ran->second.runs};
+    }
+  }
+  std::vector<KnownResult> all;
+  for (auto& [path, result] : results) {
+    for (const Signature& pattern : result.failure->spec.match) {
+      // A rate limits what such a pattern can hide.
+      if (ExactPattern(pattern) == ExactPattern({pattern.rule}) &&
+          !result.failure->spec.max_rate)
+        result.broad_rules.push_back(pattern.rule);
+    }
+    all.push_back(std::move(result));
+  }
+  return all;
+}
+
+std::vector<std::string> UntestedScenarios(const SeedPlan& plan,
+                                           const Tally& tally) {
+  std::vector<std::string> paths = tally.Untested();
+  // Generated runs make up for a run as written, unless it has limits to judge.
+  std::erase_if(paths, [&plan](const std::string& path) {
+    const PlannedScenario& planned = *plan.Find(path);
+    return !planned.as_written.empty() && !HasLimitsToJudge(planned.scenario);
+  });
+  return paths;
+}
+
 std::vector<StepCoverage> StepsMissed(const SeedPlan& plan,
                                       const Tally& tally) {
   std::vector<StepCoverage> steps;
@@ -112,19 +153,24 @@ std::vector<StepCoverage> StepsMissed(const SeedPlan& plan,
     // Generated runs cannot make up for a step that the limits depend on. Any
     // other single run with a missed step is inconclusive by itself.
     const bool as_written = !planned.as_written.empty();
+    if (planned.scenario.expect.violation)
+      continue;  // it says more than a step
     if (as_written ? !HasLimitsToJudge(planned.scenario)
                    : planned.pinned.has_value())
       continue;
     const auto tallies = TalliesOf(planned.path, plan, tally);
     for (const FaultSpec& fault : planned.scenario.faults.timeline) {
-      StepCoverage step{.file = planned.path, .id = fault.id, .reason = ""};
+      if (fault.optional) continue;
+      StepCoverage step{.file = planned.path,
+                        .id = fault.id,
+                        .reason = "every run ended before it"};
       for (const ScenarioTally* one : tallies) {
         step.runs += one->runs;
-        step.happened += one->runs;
-        const auto missed = one->missed_steps.find(fault.id);
-        if (missed == one->missed_steps.end()) continue;
-        step.happened -= missed->second.runs;
-        step.reason = missed->second.reason;
+        const auto counted = one->steps.find(fault.id);
+        if (counted == one->steps.end()) continue;
+        step.happened += counted->second.happened;
+        if (!counted->second.why_missed.empty())
+          step.reason = counted->second.why_missed;
       }
       if (step.happened < step.runs && (!as_written || step.happened == 0))
         steps.push_back(std::move(step));

@@ -5,15 +5,16 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "reports/report/run_report.h"
 #include "sim/campaign/campaign.h"
-#include "sim/campaign/findings_file.h"
 #include "sim/campaign/results_dir.h"
 #include "sim/campaign/seed_plan.h"
 #include "sim/campaign/tally.h"
-#include "sim/explain/report/exit_code.h"
+#include "sim/verdict/exit_code.h"
 
 namespace wringer::sim {
 
@@ -24,6 +25,49 @@ struct StepCoverage {
   std::uint64_t happened = 0;
   std::uint64_t runs = 0;
   std::string reason;  // why one run missed it
+};
+
+// A failure bucket, and its saved example.
+struct SweepFailure {
+  const Bucket* bucket = nullptr;
+  std::string name;       // "lost-ack-7f3a9c"
+  std::string headline;   // of the saved run, which may be shrunk
+  std::string directory;  // of the finding (sim/explain/finding.h)
+  std::string replay;     // the command that replays it
+  // That of the saved run. Null if it was not repeated: then `directory` has
+  // only the capsule.
+  std::shared_ptr<const reports::RunReport> report{};
+  std::string keep{};  // the command that makes it known; may be empty
+};
+
+// What became of one file with a [known] table.
+struct KnownResult {
+  // More runs of a scenario match than KnownSpec::max_rate allows.
+  struct Excess {
+    std::string scenario;
+    std::uint64_t matched = 0;
+    std::uint64_t runs = 0;
+  };
+  const KnownFailure* failure = nullptr;
+  std::uint64_t runs = 0;  // that match, without its own
+  bool stale = false;      // its own run did not match: it is fixed or stale
+  std::optional<Excess> excess{};  // fails the sweep
+  // The rules of its patterns that have no other field, if it has no max_rate.
+  // Such a pattern hides every failure of its rule.
+  std::vector<std::string> broad_rules{};
+};
+
+// CPU time, with that of guests. Each run counts once, on whichever machine.
+struct SweepCpu {
+  std::int64_t runs_ns = 0;
+  std::int64_t probes_ns = 0;   // the runs that fuzzing makes to aim its faults
+  std::int64_t replays_ns = 0;  // of passing runs, to test determinism
+  std::int64_t failures_ns = 0;  // saving, shrinking and experiments
+  std::int64_t other_ns = 0;  // planning, reports, and runs that were abandoned
+
+  std::int64_t total_ns() const {
+    return runs_ns + probes_ns + replays_ns + failures_ns + other_ns;
+  }
 };
 
 struct SweepOutcome {
@@ -43,26 +87,18 @@ struct SweepOutcome {
   // false if the sweep began with --for or --runs.
   bool unfinished = false;
 
-  std::string command;   // repeats the sweep
-  std::string folder;    // results directory; empty: nothing was saved
-  std::string baseline;  // the results compared with; empty: none
-  // True if the user gave the baseline. Then the failure buckets in the
-  // baseline do not fail this sweep.
-  bool baseline_asked = false;
-  std::vector<ComparedKind> kinds;
-  // Replay commands, by ComparedKind::Id(). If further scenarios fail in the
-  // same way, their key is that id, a space and the scenario's path.
-  std::map<std::string, std::string> replays;
+  std::string command;  // repeats the sweep
+  std::string folder;   // results directory; empty: nothing was saved
+  SweepCpu cpu;
+  std::vector<SweepFailure> failures;  // the most severe first
+  std::vector<KnownResult> known;
   // Returns the command that repeats any run of the sweep; may be unset.
   std::function<std::string(const RunName&)> replay_of;
-  // Replay commands for Tally::undecided, in the same order.
-  std::vector<std::string> undecided_replays;
-
-  // Paths of the HTML pages about failures, by ComparedKind::Id().
-  std::map<std::string, std::string> pages;
-  // Failure buckets whose repeated run had a different digest or fingerprint.
+  // Failure buckets and passing runs whose repetition had another digest.
   std::vector<std::string> unstable;
-
+  std::string
+      divergence;  // lines that say where such runs differ; may be empty
+  std::vector<std::string> warnings;  // about the sweep itself
   // Kinds of fault that never had an effect; see kFiredOften.
   std::vector<std::string> without_effect;
   // Marks expected by scenarios and never reached.
@@ -74,11 +110,10 @@ struct SweepOutcome {
   // Planted bugs that no run of their scenario executed: "PATH: name".
   std::vector<std::string> unreached;
 
-  std::size_t Count(KindStatus status) const;
   // The number of planned scenarios that did not run at all.
   std::size_t NeverRan() const;
-  // The number of kinds that make the sweep fail.
-  std::size_t Blamed() const;
+  // True if a known failure is much more frequent than its file allows.
+  bool HasExcess() const;
   // True if a kind of fault, a mark or a step counted in no run.
   bool HasCoverageGap() const;
   ExitCode exit_code() const;
@@ -94,6 +129,13 @@ inline constexpr std::uint64_t kDrawnOften = 200;
 // "PATH: mark". Ignores scenarios that have a fixed seed, did not run, or had
 // only inconclusive runs.
 std::vector<std::string> MarksMissed(const SeedPlan& plan, const Tally& tally);
+// One for each known file of the plan, sorted by path.
+std::vector<KnownResult> KnownResults(const SeedPlan& plan, const Tally& tally);
+
+// The scenarios in which every run tested nothing, if that matters.
+std::vector<std::string> UntestedScenarios(const SeedPlan& plan,
+                                           const Tally& tally);
+
 // The steps that some runs missed, in the order of the plan.
 std::vector<StepCoverage> StepsMissed(const SeedPlan& plan, const Tally& tally);
 

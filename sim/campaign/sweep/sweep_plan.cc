@@ -7,125 +7,169 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/hash.h"
+#include "engine/base/status_macros.h"
 #include "reports/history/json_reader.h"
 #include "reports/history/json_writer.h"
 #include "sim/campaign/run_record.h"
-#include "sim/campaign/seed_corpus.h"
 #include "sim/campaign/sweep/build_id.h"
+#include "sim/campaign/sweep/drawn_run.h"
 #include "sim/campaign/sweep/generated_run.h"
 #include "sim/campaign/sweep/host.h"
-#include "sim/cli/campaign/corpus_files.h"
-#include "sim/cli/errors.h"
-#include "sim/cli/load.h"
-#include "sim/cli/swarm_flags.h"
-#include "sim/cli/terminal.h"
+#include "sim/campaign/sweep/kept_failures.h"
+#include "sim/explain/report/program.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
+#include "sim/triage/files.h"
+#include "sim/triage/signature.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using reports::Json;
-using sim::PlannedRun;
-using sim::PlannedScenario;
 
 constexpr char kPlanFormat[] = "wringer-sweep-invocation-1";
 constexpr std::uint64_t kDefaultSeeds = 100;
 
 // Fuzzing also depends on its flags, and on which keys --set has written.
-std::string IdentityOf(const sim::Scenario& scenario,
-                       const SweepOptions& options) {
-  std::string identity = sim::IdentityOf(scenario);
+std::string IdentityWithFlags(const Scenario& scenario,
+                              const SweepOptions& options) {
+  std::string identity = IdentityOf(scenario);
   if (!options.swarm.on) return identity;
-  absl::StrAppend(&identity, " --swarm", sim::SwarmWords(options.swarm));
+  absl::StrAppend(&identity, " --swarm", SwarmWords(options.swarm));
   for (const std::string& setting : options.settings) {
     absl::StrAppend(&identity, " --set ", setting);
   }
   return identity;
 }
 
-// Returns false, with an error, if no run can be generated from `base`.
-bool AddFuzzed(const CommonOptions& common, const SweepOptions& options,
-               const std::string& path,
-               std::vector<PlannedScenario>* scenarios) {
-  const auto base = LoadSwarmBase(common, path, options.settings);
-  if (!base) return false;
-  const sim::ParseResult first =
-      sim::UnprobedScenarioOfSeed(options.swarm, *base, options.first_seed);
-  PrintDiagnostics(common, first.diagnostics);
-  if (!first.ok()) return false;
-  if (sim::NeedsRunAsWritten(*base)) {
-    const bool every_seed = sim::NeedsEverySeedAsWritten(*base);
-    scenarios->push_back(
-        {.path = path + " (as written)",
-         .scenario = *base,
-         .identity = sim::IdentityOf(*base),
-         .pinned = every_seed
-                       ? std::nullopt
-                       : std::optional(base->seed.value_or(options.first_seed)),
-         .as_written = path});
-  }
-  scenarios->push_back({path, *base, IdentityOf(*base, options), {}});
-  return true;
-}
+class Planner {
+ public:
+  Planner(const SweepOptions& options,
+          std::vector<settings::Diagnostic>* diagnostics)
+      : options_(options), diagnostics_(*diagnostics) {}
 
-bool AddScenarios(const CommonOptions& common, const SweepOptions& options,
-                  const std::string& place,
-                  std::vector<PlannedScenario>* scenarios) {
-  std::error_code error;
-  const bool folder = std::filesystem::is_directory(place, error);
-  const auto entries = sim::ListScenarios(place);
-  if (!entries.ok()) {
-    PrintError(entries.status().message(), sim::kWhereScenariosAre);
-    return false;
-  }
-  for (const sim::ScenarioEntry& entry : *entries) {
-    const auto known =
-        std::ranges::find(*scenarios, entry.path, &PlannedScenario::path);
-    if (known != scenarios->end()) {
-      if (!folder) known->pinned.reset();  // a named file runs with all seeds
-      continue;
+  // Adds a file, or the files of a directory. Returns kNotFound if it is
+  // neither.
+  absl::Status Add(const std::string& place) {
+    std::error_code error;
+    const bool is_directory = std::filesystem::is_directory(place, error);
+    WR_ASSIGN_OR_RETURN(const auto entries, ListScenarios(place));
+    for (const ScenarioEntry& entry : entries) {
+      const auto known =
+          std::ranges::find(scenarios_, entry.path, &PlannedScenario::path);
+      if (known == scenarios_.end()) {
+        AddFile(entry, is_directory);
+      } else if (!is_directory) {
+        known->pinned.reset();  // a named file runs with all seeds
+      }
     }
-    if (options.swarm.on) {
-      if (!AddFuzzed(common, options, entry.path, scenarios)) return false;
-      continue;
-    }
-    auto scenario = LoadOrPrintError(common, entry.path, options.settings);
-    if (!scenario) return false;
-    const auto pinned = folder ? scenario->seed : std::nullopt;
-    scenarios->push_back(
-        {entry.path, *scenario, IdentityOf(*scenario, options), pinned});
+    return absl::OkStatus();
   }
-  return true;
-}
 
-// Adds the seeds of the corpus that were found with the same swarm flags as
-// this sweep uses.
-bool AddCorpus(const SweepOptions& options,
-               const std::vector<PlannedScenario>& scenarios,
-               std::vector<PlannedRun>* extra) {
-  const auto seeds = ReadSeeds(options.corpus);
-  if (!seeds.ok()) {
-    PrintError(seeds.status().message(), "correct the line, or omit --corpus");
-    return false;
-  }
-  for (const sim::CorpusSeed& seed : *seeds) {
-    sim::SwarmFlags swarm;
-    std::vector<std::string> settings;  // ignored
-    if (!sim::ReadRunWords(seed.flags, &swarm, &settings)) continue;
-    if (swarm != options.swarm) continue;
-    for (std::size_t i = 0; i < scenarios.size(); ++i) {
-      const PlannedRun run{i, seed.seed};
-      const bool known = absl::c_linear_search(*extra, run);
-      std::error_code error;  // ignored: kSwarmPath is not a file
-      const bool same =
-          scenarios[i].path == seed.scenario ||
-          std::filesystem::equivalent(scenarios[i].path, seed.scenario, error);
-      if (same && !known) extra->push_back(run);
+  void AddFuzzed(const std::string& path) {
+    const std::optional<Scenario> base =
+        Take(LoadSwarm(path, options_.settings));
+    if (!base || !Take(UnprobedScenarioOfSeed(options_.swarm, *base,
+                                              options_.first_seed)))
+      return;
+    if (NeedsRunAsWritten(*base)) {
+      scenarios_.push_back({.path = path + " (as written)",
+                            .scenario = *base,
+                            .identity = IdentityOf(*base),
+                            .pinned = NeedsEverySeedAsWritten(*base)
+                                          ? std::nullopt
+                                          : std::optional(base->seed.value_or(
+                                                options_.first_seed)),
+                            .as_written = path});
     }
+    scenarios_.push_back({path, *base, IdentityWithFlags(*base, options_), {}});
   }
-  return true;
-}
+
+  // Puts the kept failures of all scenarios before them.
+  std::vector<PlannedScenario> Finish() {
+    std::map<std::string, std::vector<KeptFailure>> directories;
+    for (PlannedScenario& planned : scenarios_) {
+      const std::string directory = KeptDirectoryOf(planned.file());
+      if (!directories.contains(directory))
+        directories[directory] = LoadKeptFailures(directory, &diagnostics_);
+      for (const KeptFailure& kept : directories[directory]) {
+        if (kept.BelongsTo(planned.file())) Link(kept, &planned);
+      }
+    }
+    std::vector<PlannedScenario> all;
+    for (auto& [path, kept] : kept_) {
+      std::erase_if(scenarios_, [&file = path](const PlannedScenario& one) {
+        return one.path == file;
+      });
+      // Its own run may show the other known failures of its scenarios, too.
+      for (const PlannedScenario& owner : scenarios_) {
+        if (!absl::c_linear_search(kept.kept_for, owner.path)) continue;
+        for (const KnownFailure& known : owner.known) AddKnown(known, &kept);
+      }
+      all.push_back(std::move(kept));
+    }
+    absl::c_move(scenarios_, std::back_inserter(all));
+    return all;
+  }
+
+ private:
+  std::optional<Scenario> Take(ParseResult parsed) {
+    absl::c_move(parsed.diagnostics, std::back_inserter(diagnostics_));
+    return std::move(parsed.scenario);
+  }
+
+  void AddFile(const ScenarioEntry& entry, bool of_directory) {
+    if (of_directory && entry.regression) {
+      const ParseResult loaded = Load(entry.path, {});
+      if (loaded.ok() && IsKept(entry.path, *loaded.scenario)) {
+        Planned({entry.path, *loaded.scenario}).kept_for =
+            ScenariosOf(entry.path, *loaded.scenario);
+        return;
+      }
+    }
+    if (options_.swarm.on) return AddFuzzed(entry.path);
+    const std::optional<Scenario> scenario =
+        Take(Load(entry.path, options_.settings));
+    if (!scenario) return;
+    scenarios_.push_back({entry.path, *scenario,
+                          IdentityWithFlags(*scenario, options_),
+                          of_directory ? scenario->seed : std::nullopt});
+    if (scenario->known)
+      AddKnown({entry.path, *scenario->known}, &scenarios_.back());
+  }
+
+  // The records say which runs are known, so the patterns are part of the
+  // identity.
+  static void AddKnown(const KnownFailure& known, PlannedScenario* planned) {
+    if (std::ranges::count(planned->known, known.path, &KnownFailure::path) > 0)
+      return;
+    planned->known.push_back(known);
+    for (const Signature& pattern : known.spec.match)
+      absl::StrAppend(&planned->identity, " ", FingerprintOf(pattern));
+  }
+
+  PlannedScenario& Planned(const KeptFailure& kept) {
+    const Scenario& scenario = kept.scenario;
+    const auto [place, is_new] = kept_.try_emplace(
+        kept.path, PlannedScenario{kept.path, scenario, IdentityOf(scenario),
+                                   scenario.seed.value_or(1)});
+    if (is_new && scenario.known)
+      AddKnown({kept.path, *scenario.known}, &place->second);
+    return place->second;
+  }
+
+  void Link(const KeptFailure& kept, PlannedScenario* owner) {
+    std::vector<std::string>& owners = Planned(kept).kept_for;
+    if (!absl::c_linear_search(owners, owner->file()))
+      owners.push_back(owner->file());
+    if (kept.scenario.known) AddKnown({kept.path, *kept.scenario.known}, owner);
+  }
+
+  const SweepOptions& options_;
+  std::vector<settings::Diagnostic>& diagnostics_;
+  std::vector<PlannedScenario> scenarios_;
+  std::map<std::string, PlannedScenario> kept_;  // by path
+};
 
 std::optional<std::uint64_t> LastSeed(const SweepOptions& options) {
   if (options.last_seed) return options.last_seed;
@@ -163,63 +207,53 @@ void ReadLimits(const Json& json, SweepOptions* options) {
   if (!options->worker_bytes && value != nullptr && value->GetUint(&bytes)) {
     options->worker_bytes = bytes;
   }
+  std::uint64_t reruns = 0;
+  value = json.Find("reruns");
+  if (!options->reruns && value != nullptr && value->GetUint(&reruns))
+    options->reruns = reruns;
 }
 
 bool Seed(const Json* text, std::uint64_t* seed) {
   if (text == nullptr) return false;
-  const auto parsed = sim::ParseSeed(text->text);
+  const auto parsed = ParseSeed(text->text);
   if (parsed) *seed = *parsed;
+  UseSeedNotationOf(text->text);
   return parsed.has_value();
-}
-
-// Warns and returns false if `path` is missing. For an `output`, only its
-// directory must exist. The results may have been copied to another machine
-// since the sweep began.
-bool MayStillUse(Slice flag, const std::filesystem::path& path, bool output) {
-  std::error_code error;
-  if (path.empty() ||
-      std::filesystem::exists(output ? path.parent_path() : path, error)) {
-    return true;
-  }
-  Err(absl::StrCat("warning: continuing without --", flag, " ", path.string(),
-                   ", which no longer exists\n"));
-  return false;
 }
 
 }  // namespace
 
-std::optional<sim::SeedPlan> PlanSweep(const CommonOptions& common,
-                                       const SweepOptions& options) {
-  if (!MayBeSaved(options.settings)) return std::nullopt;
-  std::vector<PlannedScenario> scenarios;
+std::optional<SeedPlan> PlanSweep(
+    const SweepOptions& options, std::vector<settings::Diagnostic>* diagnostics,
+    settings::InputError* error) {
+  Planner planner(options, diagnostics);
   for (const std::string& place : options.scenarios) {
-    if (!AddScenarios(common, options, place, &scenarios)) return std::nullopt;
-  }
-  const bool bare = options.swarm.on && options.scenarios.empty();
-  if (bare && !AddFuzzed(common, options, sim::kSwarmPath, &scenarios))
+    const absl::Status added = planner.Add(place);
+    if (added.ok()) continue;
+    *error = {std::string(added.message()), std::string(kWhereScenariosAre)};
     return std::nullopt;
+  }
+  if (options.swarm.on && options.scenarios.empty())
+    planner.AddFuzzed(kSwarmPath);
+  std::vector<PlannedScenario> scenarios = planner.Finish();
+  if (settings::HasErrors(*diagnostics)) return std::nullopt;
   if (scenarios.empty()) {
-    PrintError("no scenario found", "give a file or a directory");
+    *error = {"no scenario found", "give a file or a directory"};
     return std::nullopt;
   }
-  std::vector<PlannedRun> extra;
-  if (!AddCorpus(options, scenarios, &extra)) return std::nullopt;
-  return std::optional<sim::SeedPlan>(std::in_place, std::move(scenarios),
-                                      options.first_seed, LastSeed(options),
-                                      std::move(extra));
+  return SeedPlan(std::move(scenarios), options.first_seed, LastSeed(options));
 }
 
-std::string InvocationJson(const SweepOptions& options,
-                           const sim::SeedPlan& plan) {
+std::string InvocationJson(const SweepOptions& options, const SeedPlan& plan) {
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", kPlanFormat);
-  json.Field("build", sim::BuildId())
+  json.Field("build", BuildId())
       .Field("places", options.scenarios)
       .Field("settings", options.settings);
-  json.Field("first_seed", sim::SeedText(options.first_seed));
+  json.Field("first_seed", SeedText(options.first_seed));
   const auto last = LastSeed(options);
-  if (last) json.Field("last_seed", sim::SeedText(*last));
+  if (last) json.Field("last_seed", SeedText(*last));
   if (options.runs) json.Field("runs", *options.runs);
   if (options.real_ns) json.Field("for_ns", *options.real_ns);
   if (options.run_ns) json.Field("run_limit_ns", *options.run_ns);
@@ -227,13 +261,13 @@ std::string InvocationJson(const SweepOptions& options,
   json.Field("swarm", options.swarm.on);
   json.Field("beyond", options.swarm.beyond);
   json.Field("feature", options.swarm.feature);
-  json.Field("baseline", options.baseline);
+  if (options.reruns) json.Field("reruns", *options.reruns);
   const auto absolute = [](const std::string& path) {
     return path.empty() ? path : std::filesystem::absolute(path).string();
   };
   json.Field("junit", absolute(options.junit));
   json.Field("html", absolute(options.html));
-  json.Field("corpus", options.corpus).Key("scenarios").Object();
+  json.Key("scenarios").Object();
   for (const PlannedScenario& s : plan.scenarios()) {
     if (s.as_written.empty()) json.Field(s.path, s.identity);
   }
@@ -241,8 +275,9 @@ std::string InvocationJson(const SweepOptions& options,
   return out + "\n";
 }
 
-absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
-  const auto text = sim::ReadFile(path);
+absl::Status ReadInvocation(const std::string& path, SweepOptions* options,
+                            std::vector<std::string>* warnings) {
+  const auto text = ReadFile(path);
   if (!text.ok()) return text.status();
   const auto json = reports::ParseJson(*text);
   const Json* format = json.ok() ? json->Find("format") : nullptr;
@@ -264,8 +299,7 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   if (const Json* planned = json->Find("scenarios")) {
     for (const std::string& file : planned->names) {
       std::error_code error;
-      if (file == sim::kSwarmPath || std::filesystem::exists(file, error))
-        continue;
+      if (file == kSwarmPath || std::filesystem::exists(file, error)) continue;
       return absl::NotFoundError(absl::StrCat(
           "file not found: \"", file,
           "\" is part of this sweep; restore it, or start a new sweep"));
@@ -282,21 +316,27 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
     if (value != nullptr && option->empty()) *option = value->text;
   };
   fill("feature", &options->swarm.feature);
-  fill("corpus", &options->corpus);
   // The remaining options are for the summary, which a part does not write.
   if (!options->parts.part.empty()) return absl::OkStatus();
-  for (const auto& [name, file] : {std::pair("baseline", &options->baseline),
-                                   std::pair("junit", &options->junit),
+  for (const auto& [name, file] : {std::pair("junit", &options->junit),
                                    std::pair("html", &options->html)}) {
     if (!file->empty()) continue;
     fill(name, file);
-    if (!MayStillUse(name, *file, file != &options->baseline)) file->clear();
+    // The results may have been copied to another machine since the sweep
+    // began.
+    std::error_code error;
+    if (file->empty() || std::filesystem::exists(
+                             std::filesystem::path(*file).parent_path(), error))
+      continue;
+    warnings->push_back(absl::StrCat("continuing without --", name, " ", *file,
+                                     ", which no longer exists"));
+    file->clear();
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::uint64_t> SeedOfCommit() {
-  const std::string commit = sim::FirstLineOf({"git", "rev-parse", "HEAD"});
+  const std::string commit = FirstLineOf({"git", "rev-parse", "HEAD"});
   if (commit.empty()) {
     return absl::FailedPreconditionError(
         "--seeds-from commit requires a git checkout with a commit; elsewhere, "
@@ -307,4 +347,4 @@ absl::StatusOr<std::uint64_t> SeedOfCommit() {
   return Hash64(commit) & 0xffff'ffff'ffff;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -1,0 +1,351 @@
+#include "sim/campaign/sweep/sweep.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <tuple>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "sim/campaign/report/sweep_report.h"
+#include "sim/campaign/run_and_judge.h"
+#include "sim/campaign/sweep/build_id.h"
+#include "sim/campaign/sweep/drawn_run.h"
+#include "sim/campaign/sweep/host.h"
+#include "sim/explain/divergence_report.h"
+#include "sim/explain/finding.h"
+#include "sim/explain/report/program.h"
+#include "sim/harness/system/runs_on_host.h"
+#include "sim/triage/files.h"
+#include "sim/triage/signature.h"
+
+namespace wringer::sim {
+namespace {
+
+// Further buckets get only a capsule, because each takes seconds to shrink.
+constexpr std::size_t kMaxExplainedBuckets = 16;
+// Passing runs are repeated, so that nondeterministic code is noticed.
+constexpr std::uint64_t kPassedRunsPerReplay = 50;
+constexpr std::size_t kMaxPassedReplays = 16;
+constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
+
+CampaignOptions LimitsOf(const SweepOptions& options, const SeedPlan& plan,
+                         std::optional<Part> part) {
+  CampaignOptions limits;
+  limits.pool.workers = options.workers > 0 ? options.workers : Cores();
+  limits.pool.worker_bytes = kDefaultWorkerBytes;
+  limits.pool.job_real_ns = 0;
+  for (const PlannedScenario& planned : plan.scenarios()) {
+    if (HostSystemOf(planned.scenario) != nullptr)
+      limits.pool.worker_bytes = kWorkerBytesWithPrograms;
+    limits.pool.job_real_ns = std::max<std::int64_t>(
+        limits.pool.job_real_ns, planned.scenario.run.limits.wall);
+  }
+  if (options.worker_bytes) limits.pool.worker_bytes = *options.worker_bytes;
+  if (options.run_ns) limits.pool.job_real_ns = *options.run_ns;
+  limits.real_ns = options.real_ns;
+  limits.runs = options.runs;
+  if (options.swarm.on && options.real_ns > 0)
+    limits.min_runs = plan.scenarios().size();
+  limits.part = part;
+  limits.build = BuildId();
+  return limits;
+}
+
+// The command that makes the same runs again.
+std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
+  std::string line =
+      absl::StrCat(ProgramName(), options.swarm.on ? " fuzz" : " sweep",
+                   SwarmWords(options.swarm));
+  for (const std::string& path : options.scenarios) {
+    absl::StrAppend(&line, " ", ShellQuoted(path));
+  }
+  std::uint64_t seeds = 1;
+  for (const auto& [path, scenario] : o.tally->scenarios) {
+    seeds = std::max(seeds, scenario.runs);
+  }
+  absl::StrAppend(
+      &line, " --seeds ", SeedText(options.first_seed), "..",
+      SeedText(options.last_seed.value_or(options.first_seed + seeds - 1)));
+  line += SetFlags(options.settings);
+  if (options.run_ns) {
+    absl::StrAppend(&line, " --run-limit ", *options.run_ns, "ns");
+  }
+  if (options.worker_bytes) {
+    absl::StrAppend(&line, " --worker-memory ", *options.worker_bytes, "B");
+  }
+  return line;
+}
+
+absl::Status WriteSummaries(const SweepOptions& options,
+                            const ResultsDir& results,
+                            const SweepOutcome& outcome) {
+  const std::string junit = SweepJUnit(outcome);
+  if (!options.junit.empty()) {
+    WR_RETURN_IF_ERROR(WriteFile(options.junit, junit));
+  }
+  if (!options.html.empty()) {
+    WR_RETURN_IF_ERROR(WriteFile(
+        options.html,
+        SweepPage(outcome,
+                  std::filesystem::path(options.html).parent_path().string())));
+  }
+  const char* page = std::getenv("GITHUB_STEP_SUMMARY");
+  if (options.github && page != nullptr && *page != '\0') {
+    // Append, because other steps of the job write to the same file.
+    std::ofstream(page, std::ios::app) << SweepMarkdown(outcome);
+  }
+  WR_RETURN_IF_ERROR(
+      WriteFile(results.File("summary.json"), SweepJson(outcome) + "\n"));
+  WR_RETURN_IF_ERROR(
+      WriteFile(results.File("summary.md"), SweepMarkdown(outcome)));
+  WR_RETURN_IF_ERROR(WriteFile(results.File("report.html"),
+                               SweepPage(outcome, results.File(""))));
+  return WriteFile(results.File("junit.xml"), junit);
+}
+
+}  // namespace
+
+Sweep::Sweep(const SweepOptions* options, const SeedPlan* plan,
+             const ResultsDir* results, std::optional<Part> part)
+    : options_(*options),
+      plan_(*plan),
+      results_(*results),
+      limits_(LimitsOf(*options, *plan, part)),
+      campaign_(limits_, plan, results,
+                [this](const PlannedScenario& planned, std::uint64_t seed) {
+                  return RunSeed(planned, seed);
+                }) {}
+
+SwarmFlags Sweep::FlagsOf(const PlannedScenario& planned) const {
+  return planned.as_written.empty() && !planned.is_kept() ? options_.swarm
+                                                          : SwarmFlags{};
+}
+
+std::string Sweep::RunLineOf(const PlannedScenario& planned,
+                             std::uint64_t seed) const {
+  return RunLine(
+      "run", FlagsOf(planned), planned.path == kSwarmPath ? "" : planned.file(),
+      seed, planned.is_kept() ? std::vector<std::string>() : options_.settings);
+}
+
+RunRecord Sweep::RunSeed(const PlannedScenario& planned, std::uint64_t seed) {
+  const SwarmFlags flags = FlagsOf(planned);
+  const std::int64_t began = CpuNanosWithChildren();
+  const ParseResult run = ScenarioOfSeed(flags, planned.scenario, seed);
+  if (!run.ok()) return RecordOfNoRun(run.diagnostics[0].message);
+  const std::int64_t probe_cpu_ns = CpuNanosWithChildren() - began;
+  const bool is_one_of_many =
+      !planned.is_kept() && (options_.swarm.on || !planned.pinned);
+  RunRecord record =
+      RunAndJudge({*run.scenario, seed, RunLineOf(planned, seed),
+                   is_one_of_many, &stacks_, &coverage_, planned.known});
+  record.probe_cpu_ns = probe_cpu_ns;
+  // The reproducer of a known failure is stale then, which is only a warning.
+  if (planned.is_kept() && planned.scenario.known &&
+      record.verdict == RunVerdict::kInconclusive)
+    record.verdict = RunVerdict::kPassed;
+  std::set<std::string> other_sites =
+      SitesOfSeed(flags, planned.scenario, seed);
+  for (const auto& [site, faults] : record.sites) other_sites.erase(site);
+  for (const std::string& site : other_sites)
+    record.sites.emplace_back(site, 0);
+  return record;
+}
+
+void Sweep::OnRecord(const RunRecord& record) {
+  const RunName run(record.seed, record.scenario);
+  if (record.build != limits_.build ||
+      plan_.Find(record.scenario)->identity != record.identity) {
+    if (record.verdict == RunVerdict::kFailed) outdated_.insert(run);
+  } else if (record.verdict == RunVerdict::kPassed) {
+    passed_[run] = record.digest;
+    if (passed_.size() > kMaxPassedReplays) passed_.erase(passed_.begin());
+  }
+}
+
+// The replays use new worker processes. So they also differ if one run of a
+// worker leaves state behind for the next, as rand() does.
+void Sweep::RepeatPassedRuns(const SweepEnd& end, SweepOutcome* outcome) {
+  const Tally& tally = campaign_.tally();
+  std::vector<std::pair<RunName, std::uint64_t>> runs(passed_.rbegin(),
+                                                      passed_.rend());
+  runs.resize(std::min<std::size_t>(
+      runs.size(),
+      1 + (tally.passed() + tally.expected) / kPassedRunsPerReplay));
+  WorkerPool pool(limits_.pool, [&](std::uint64_t job) {
+    const auto& [seed, path] = runs[job].first;
+    return EncodeRecord(RunSeed(*plan_.Find(path), seed));
+  });
+  std::uint64_t next = 0;
+  pool.Run(
+      [&] { return next < runs.size() ? std::optional(next++) : std::nullopt; },
+      [&](const JobResult& result) {
+        // A busy machine or a `kill` says nothing about determinism.
+        if (result.fate == JobFate::kHung || KilledFromOutside(result)) return;
+        const auto record = DecodeRecord(result.output);
+        const auto& [run, digest] = runs[result.job];
+        if (record.ok() && record->digest == digest &&
+            record->verdict == RunVerdict::kPassed)
+          return;
+        outcome->unstable.push_back(absl::StrCat(
+            "the passing seed ", SeedText(run.first), " of ", run.second));
+      },
+      [&] { return end.tick("", next); });
+}
+
+CapsuleSpec Sweep::OriginOf(const Bucket& bucket) const {
+  CapsuleSpec origin;
+  origin.signature = bucket.signature;
+  std::set<std::string> files;
+  for (const auto& [path, place] : bucket.scenarios) {
+    const PlannedScenario& planned = *plan_.Find(path);
+    files.insert(planned.kept_for.begin(), planned.kept_for.end());
+    if (!planned.is_kept()) files.insert(planned.file());
+    const std::uint64_t runs = campaign_.tally().scenarios.at(path).runs;
+    if (planned.pinned || place.count * origin.runs < origin.failed_runs * runs)
+      continue;
+    origin.runs = runs;
+    origin.failed_runs = place.count;
+  }
+  origin.scenarios = {files.begin(), files.end()};
+  return origin;
+}
+
+absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
+                         SweepFailure* failure, SweepOutcome* outcome) {
+  const Bucket& bucket = *failure->bucket;
+  const FailureExample& example = bucket.examples[0];
+  const PlannedScenario& planned = *plan_.Find(example.scenario);
+  // A run that has killed its worker would kill this process too.
+  const bool is_fatal = example.digest == 0;
+  ParseResult drawn = (is_fatal ? ScenarioOfFatalSeed : ScenarioOfSeed)(
+      FlagsOf(planned), planned.scenario, example.seed);
+  if (!drawn.ok())
+    return absl::OkStatus();  // --force has accepted a changed file
+  Scenario& scenario = *drawn.scenario;
+  // The sweep checks the marks over all runs, so one run need not reach them.
+  if (options_.swarm.on || !planned.pinned) scenario.expect.marks.clear();
+  if (bucket.signature.rule == kEngineHang && options_.run_ns)
+    scenario.run.limits.wall = *options_.run_ns;
+  failure->directory = results_.File("findings/" + failure->name);
+  const std::string reference =
+      end.reference(failure->name, failure->directory);
+  failure->replay = absl::StrCat(ProgramName(), " replay ", reference);
+  const auto is_kept = [this](const auto& place) {
+    return plan_.Find(place.first)->is_kept();
+  };
+  if (bucket.signature.rule != kNotSeen &&
+      absl::c_none_of(bucket.scenarios, is_kept)) {
+    failure->keep =
+        absl::StrCat(ProgramName(), " keep ", reference, " --known");
+  }
+  const FindingPlace place{failure->directory, planned.file(), failure->replay,
+                           OriginOf(bucket)};
+  std::error_code error;
+  std::filesystem::remove_all(place.directory,
+                              error);  // of an earlier --resume
+  WR_RETURN_IF_ERROR(SaveWithoutRerun(scenario, example.seed, bucket.signature,
+                                      example.summary, place));
+  if (is_fatal || !may_rerun) return absl::OkStatus();
+  WR_ASSIGN_OR_RETURN(FinishedRun run, RunOnce(scenario, example.seed));
+  if (!run.whole()) return absl::OkStatus();
+  if (run.result.digest != example.digest || !run.verdict.failed()) {
+    if (outdated_.contains({example.seed, example.scenario}))
+      return absl::OkStatus();
+    outcome->unstable.push_back(failure->name);
+    outcome->divergence = NondeterminismText(scenario, example.seed);
+    return absl::OkStatus();
+  }
+  PutFirst(bucket.signature, &run.verdict);
+  const auto tick = [&](std::uint64_t runs) {
+    return end.tick(failure->name, runs);
+  };
+  WR_ASSIGN_OR_RETURN(
+      SavedFinding saved,
+      SaveFinding(run, place, {options_.reruns, workers(), tick}));
+  if (!saved.divergence.empty()) {
+    outcome->unstable.push_back(failure->name);
+    outcome->divergence = saved.divergence;
+  }
+  failure->headline = saved.report.headline;
+  failure->report =
+      std::make_shared<reports::RunReport>(std::move(saved.report));
+  return absl::OkStatus();
+}
+
+absl::Status Sweep::SaveFailures(const SweepEnd& end, SweepOutcome* outcome) {
+  std::vector<SweepFailure>& failures = outcome->failures;
+  for (const auto& [name, bucket] : campaign_.tally().buckets) {
+    const FailureExample& example = bucket.examples[0];
+    failures.push_back({&bucket, name, example.summary, "",
+                        outcome->replay_of({example.seed, example.scenario})});
+    if (!outdated_.contains({example.seed, example.scenario})) continue;
+    outcome->warnings.push_back(name +
+                                " was found before the build or the scenario "
+                                "changed, so its replay may differ");
+  }
+  std::ranges::stable_sort(
+      failures, std::greater<>(), [](const SweepFailure& one) {
+        return std::tuple(one.bucket->examples[0].severity, one.bucket->count);
+      });
+  for (std::size_t i = 0; i < failures.size(); ++i) {
+    const bool may_rerun =
+        i < kMaxExplainedBuckets && end.tick(failures[i].name, 0);
+    WR_RETURN_IF_ERROR(Save(end, may_rerun, &failures[i], outcome));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<SweepOutcome> Sweep::Conclude(const SweepEnd& end) {
+  const Tally& tally = campaign_.tally();
+  SweepOutcome outcome;
+  outcome.plan = &plan_;
+  outcome.tally = &tally;
+  outcome.resumed = campaign_.resumed();
+  outcome.torn = campaign_.torn();
+  outcome.lost = campaign_.lost();
+  outcome.missing = end.missing;
+  outcome.unfinished = end.unfinished;
+  outcome.real_ns = end.real_ns;
+  // With parts, the number of workers is unknown; this is the average.
+  outcome.workers =
+      options_.parts.parts == 0
+          ? workers()
+          : int(std::max<std::int64_t>(
+                1, tally.real_ns / std::max<std::int64_t>(1, end.real_ns)));
+  outcome.interrupted = !end.tick("", 0);
+  outcome.generated = options_.swarm.on;
+  outcome.folder = results_.path();
+  outcome.command = RepeatLine(options_, outcome);
+  outcome.replay_of = [this](const RunName& run) {
+    return RunLineOf(*plan_.Find(run.second), run.first);
+  };
+  outcome.without_effect =
+      tally.WithoutEffect(options_.swarm.on ? kDrawnOften : kFiredOften);
+  outcome.untested = UntestedScenarios(plan_, tally);
+  outcome.unreached = tally.UnreachedMutants();
+  outcome.known = KnownResults(plan_, tally);
+  const std::int64_t after_runs = CpuNanosWithChildren();
+  outcome.cpu = {.runs_ns = tally.cpu_ns - tally.probe_cpu_ns,
+                 .probes_ns = tally.probe_cpu_ns};
+  // Parts on this machine are children too, but their records count them.
+  if (options_.parts.parts == 0)
+    outcome.cpu.other_ns =
+        std::max<std::int64_t>(0, after_runs - campaign_.own_cpu_ns());
+  if (!outcome.interrupted && end.missing.empty()) {
+    outcome.marks_missed = MarksMissed(plan_, tally);
+    outcome.steps = StepsMissed(plan_, tally);
+    RepeatPassedRuns(end, &outcome);
+  }
+  const std::int64_t after_replays = CpuNanosWithChildren();
+  outcome.cpu.replays_ns = after_replays - after_runs;
+  WR_RETURN_IF_ERROR(SaveFailures(end, &outcome));
+  outcome.cpu.failures_ns = CpuNanosWithChildren() - after_replays;
+  WR_RETURN_IF_ERROR(WriteSummaries(options_, results_, outcome));
+  return outcome;
+}
+
+}  // namespace wringer::sim
