@@ -3,40 +3,25 @@ add_compile_options(${WR_RARE_FLAGS})
 wringer_library(
   sim_cli
   SOURCES
-    campaign/corpus_files.cc
     campaign/parts.cc
     campaign/sweep_command.cc
-    campaign/sweep_files.cc
-    campaign/sweep_formats.cc
-    campaign/sweep_functions.cc
-    campaign/sweep_page.cc
-    campaign/sweep_plan.cc
-    campaign/sweep_properties.cc
-    campaign/sweep_report.cc
     campaign/sweep_screen.cc
-    divergence_report.cc
     errors.cc
     examples.cc
-    reproduce/explain_command.cc
-    reproduce/explanation.cc
-    investigate.cc
+    failure_reference.cc
     load.cc
-    reproduce/node_lines.cc
+    reproduce/keep_command.cc
     reproduce/replay_command.cc
-    finding_folder.cc
-    run/run_command.cc
-    run/one_run.cc
-    scenario_command.cc
     reproduce/shrink_command.cc
-    reproduce/shrink_text.cc
-    swarm_flags.cc
     reproduce/stop_point.cc
-    terminal.cc
     run/guest_debugging.cc
+    run/one_run.cc
+    run/run_command.cc
     run/stop_at.cc
     run/trace_options.cc
-    run/verify_command.cc
-    run/wall_limit.cc
+    scenario_command.cc
+    swarm_flags.cc
+    terminal.cc
   HEADERS
     compare_designs.h
     commands.h
@@ -66,8 +51,6 @@ wringer_embed(sim_cli EmbeddedGdbScript scripts/gdb/wringer.py)
 wringer_library(
   sim_cli_tools
   SOURCES
-    campaign/bisect_command.cc
-    campaign/corpus_command.cc
     campaign/doctor_command.cc
     check/check_command.cc
     check/check_page.cc
@@ -96,6 +79,7 @@ wringer_embed(
 
 add_subdirectory(compare)
 add_subdirectory(deploy)
+add_subdirectory(library)
 add_subdirectory(maelstrom)
 add_subdirectory(crashcheck)
 add_subdirectory(services)

@@ -38,7 +38,7 @@ std::string EnvironmentValue(const char* name) {
 }
 
 // Accepts "7..9", or "100" for the first 100. Returns an error message, or "".
-std::string ReadSeedRange(const std::string& text, SweepOptions* sweep) {
+std::string ReadSeedRange(const std::string& text, sim::SweepOptions* sweep) {
   const std::size_t dots = text.find("..");
   const bool range = dots != std::string::npos;
   const auto first =
@@ -48,6 +48,7 @@ std::string ReadSeedRange(const std::string& text, SweepOptions* sweep) {
     return absl::StrCat("invalid seed range \"", text,
                         "\": expected A..B or a count");
   }
+  sim::UseSeedNotationOf(text);
   sweep->first_seed = *first;
   sweep->last_seed = *last;
   return "";
@@ -59,18 +60,18 @@ void AddOff(CLI::App* app, const char* flag, bool* on, const char* about) {
   app->add_flag_callback(flag, [on] { *on = false; }, about);
 }
 
-int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep) {
+int CheckAndSweep(const CommonOptions& common, const sim::SweepOptions& sweep) {
   if (sweep.last_seed && sweep.seeds_from_commit) {
     return PrintError("--seeds and --seeds-from cannot be combined");
   }
   // A resumed sweep reads its runs from the results directory.
   const bool chooses_runs = sweep.last_seed || sweep.seeds_from_commit ||
-                            !sweep.settings.empty() || !sweep.corpus.empty() ||
-                            sweep.swarm.beyond || !sweep.swarm.feature.empty();
+                            !sweep.settings.empty() || sweep.swarm.beyond ||
+                            !sweep.swarm.feature.empty();
   if (!sweep.resume.empty() && chooses_runs) {
     return PrintError(
         "--resume uses the sweep's original options: omit --seeds, "
-        "--seeds-from, --set, --corpus, --beyond and --feature, or start a new "
+        "--seeds-from, --set, --beyond and --feature, or start a new "
         "sweep");
   }
   const bool named = !sweep.scenarios.empty() || sweep.swarm.on;
@@ -82,7 +83,7 @@ int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep) {
 }
 
 void AddSweep(CommandLine* line) {
-  const auto sweep = std::make_shared<SweepOptions>();
+  const auto sweep = std::make_shared<sim::SweepOptions>();
   CLI::App* app =
       line->Add("sweep", "Run scenarios as they are written, with many seeds",
                 CheckAndSweep, sweep);
@@ -91,7 +92,7 @@ void AddSweep(CommandLine* line) {
   line->AddCommon(app);
 }
 
-void AddCampaignOptions(CLI::App* app, SweepOptions* sweep) {
+void AddCampaignOptions(CLI::App* app, sim::SweepOptions* sweep) {
   app->add_option("scenarios", sweep->scenarios, "Files or directories");
   AddParsed(
       app, "--seeds", "Seeds to run: A..B (inclusive), or N for the first N",
@@ -109,29 +110,24 @@ void AddCampaignOptions(CLI::App* app, SweepOptions* sweep) {
   AddQuantity(app, "--worker-memory", settings::Dimension::kSize,
               &sweep->worker_bytes,
               "Memory limit per worker and its programs, such as 2GiB; "
-              "exceeding it is a finding");
+              "exceeding it is a failure");
   AddDuration(app, "--run-limit", &sweep->run_ns,
-              "Wall-clock time limit per run; exceeding it is a finding");
+              "Wall-clock time limit per run; exceeding it is a failure");
   AddSettings(app, &sweep->settings);
   AddMutants(app, &sweep->settings);
   app->add_option("--resume", sweep->resume,
                   "Continue the interrupted sweep in this results directory");
   app->add_flag("--force", sweep->force, "Resume even if the build differs");
   AddParts(app, &sweep->parts);
-  app->add_option("--baseline", sweep->baseline,
-                  "Earlier results or a findings.json: failures listed there "
-                  "do not fail this sweep");
+  AddReruns(app, &sweep->reruns);
   app->add_option("--junit", sweep->junit, "Write JUnit XML to this file");
   app->add_option("--html", sweep->html, "Write an HTML report to this file");
   app->add_flag("--github", sweep->github,
                 "Print annotations for GitHub Actions");
   app->add_flag("--jsonl", sweep->jsonl,
                 "Print each run on stdout when it ends");
-  app->add_option(
-      "--corpus", sweep->corpus,
-      "A file of seeds to run first; failing seeds are added to it");
   AddCount(app, "--keep-runs", &sweep->keep_runs,
-           "Number of sweeps whose run records are kept; findings are never "
+           "Number of sweeps whose run records are kept; failures are never "
            "removed (default: 20)");
 }
 
@@ -148,6 +144,12 @@ CLI::Option* AddRepeated(CLI::App* app, const char* name,
       ->take_all()
       ->expected(1)
       ->allow_extra_args(false);
+}
+
+void AddReruns(CLI::App* app, std::optional<std::uint64_t>* reruns) {
+  AddCount(app, "--reruns", reruns,
+           "Reruns to shrink and explain each failure; 0: none (default: a few "
+           "seconds' worth)");
 }
 
 void AddSettings(CLI::App* app, std::vector<std::string>* settings) {
@@ -218,6 +220,7 @@ void AddSeed(CLI::App* app, std::optional<std::uint64_t>* seed,
              const char* about) {
   AddParsed(app, "--seed", about, [seed](const std::string& text) {
     *seed = sim::ParseSeed(text);
+    sim::UseSeedNotationOf(text);
     return CheckSeed(text);
   });
 }
@@ -267,7 +270,9 @@ void CommandLine::AddCommon(CLI::App* app) {
                                       : ColorMode::kAuto;
   };
   const auto set_out = [this](const std::string& out) {
-    if (!out.empty()) common_.out = out;
+    if (out.empty()) return;
+    common_.out = out;
+    common_.has_out = true;
   };
   app->add_option_function<std::string>("--color", set_color,
                                         "auto, always or never")
@@ -282,7 +287,7 @@ void CommandLine::AddCommon(CLI::App* app) {
       "Also print internal details");
   app->add_option_function<std::string>(
       "--out", set_out,
-      "Directory for findings (default: $WRINGER_OUT or results)");
+      "Directory for results (default: $WRINGER_OUT or results)");
   for (const char* flag :
        {"--color", "--ascii", "--json", "-q", "-v", "--out"}) {
     app->get_option(flag)->group("Output");

@@ -31,6 +31,7 @@ CLI::Option* AddRepeated(CLI::App* app, const char* name,
 void AddOff(CLI::App* app, const char* flag, bool* on, const char* about);
 
 // --set KEY=VALUE.
+void AddReruns(CLI::App* app, std::optional<std::uint64_t>* reruns);
 void AddSettings(CLI::App* app, std::vector<std::string>* settings);
 
 // --mutant NAME, which adds to `settings`. Call it after AddSettings.
@@ -40,10 +41,10 @@ void AddMutants(CLI::App* app, std::vector<std::string>* settings);
 void AddParts(CLI::App* app, sim::PartFlags* flags);
 
 // The scenarios and the options that `sweep` and `fuzz` share.
-void AddCampaignOptions(CLI::App* app, SweepOptions* sweep);
+void AddCampaignOptions(CLI::App* app, sim::SweepOptions* sweep);
 
 // Runs the sweep, unless its flags contradict each other.
-int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep);
+int CheckAndSweep(const CommonOptions& common, const sim::SweepOptions& sweep);
 
 // --beyond, --feature.
 std::vector<CLI::Option*> AddGeneratorOptions(CLI::App* app,

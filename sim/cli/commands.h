@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sim/campaign/sweep/options.h"
-#include "sim/explain/report/exit_code.h"
+#include "sim/verdict/exit_code.h"
 
 namespace wringer::cli {
 
@@ -23,6 +23,7 @@ struct CommonOptions {
   bool json = false;  // print one JSON document on stdout and nothing else
   bool quiet = false;
   int verbose = 0;
+  bool has_out = false;         // --out was given
   std::string out = "results";  // findings are saved here
 };
 
@@ -33,8 +34,8 @@ struct RunFiles {
 };
 
 struct RunOptionsCli {
-  std::string scenario;   // empty: --swarm draws everything
-  sim::SwarmFlags swarm;  // `run` and `explain` use it
+  std::string scenario;  // empty: --swarm draws everything
+  sim::SwarmFlags swarm;
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;     // --set KEY=VALUE
   std::vector<std::string> log;          // --log n2,replication
@@ -49,48 +50,15 @@ struct RunOptionsCli {
   bool ledger = false;
   // --no-expect: judge by what the design guarantees, not by [expect].
   bool expect = true;
-  bool keep = true;                         // save findings below `out`
-  std::optional<std::uint64_t> cause_runs;  // the budget of experiments
+  bool keep = true;                     // save findings below `out`
+  std::optional<std::uint64_t> reruns;  // for shrinking and experiments
+  bool twice = false;                   // only compare two runs
 
   // Only `replay` uses these:
   bool force = false;  // go on although the run differs from the capsule
   bool gdb = false;
   bool shell = false;
   std::string stop_at;  // event number or simulated time
-};
-
-struct VerifyOptions {
-  std::string scenario;  // empty: --swarm draws everything
-  sim::SwarmFlags swarm;
-  std::optional<std::uint64_t> seed;
-  std::vector<std::string> settings;
-};
-
-struct SweepOptions {
-  std::vector<std::string> scenarios;
-  sim::SwarmFlags swarm;
-  std::uint64_t first_seed = 1;
-  // Unset: the sweep ends with --for or --runs, or else after 100 seeds.
-  std::optional<std::uint64_t> last_seed;
-  std::optional<std::int64_t> real_ns;        // --for
-  std::optional<std::uint64_t> runs;          // --runs
-  bool began_with_budget = false;             // resumed: had --for or --runs
-  int workers = 0;                            // 0: one for each core
-  std::optional<std::uint64_t> worker_bytes;  // unset: 2 GiB
-  // A run that takes longer counts as hung. Unset: the limits of the scenarios.
-  std::optional<std::int64_t> run_ns;
-  std::vector<std::string> settings;
-  bool seeds_from_commit = false;
-  sim::PartFlags parts;
-  std::string resume;    // continue the campaign of this results directory
-  bool force = false;    // --resume even if the build is different
-  std::string baseline;  // findings to compare with: a directory or a file
-  std::string junit;     // write JUnit XML here
-  std::string html;      // write an HTML page here
-  bool github = false;   // print annotations for GitHub on stdout
-  bool jsonl = false;    // print each run record on stdout when it is complete
-  std::string corpus;    // seeds to run first; seeds that fail are added
-  std::size_t keep_runs = 20;
 };
 
 // Every scored mutant must be caught, except those in may_miss.
@@ -109,27 +77,12 @@ struct DoctorOptions {
   bool deep = false;
 };
 
-struct CorpusOptions {
-  std::string verb;  // list | add | verify | prune
-  std::vector<std::string> files;
-  std::string folder = "scenarios/regressions";
-  std::string seeds_file = ".wringer/corpus/seeds";
-  std::optional<std::uint64_t> seed;  // add: keep this seed of the file
-  std::string name;                   // add: the file's name in the directory
-  std::string fixed_in;               // add: the commit
-  bool force = false;                 // add it although it still fails
-};
-
-struct BisectOptions {
-  std::string scenario;  // or capsule
-  std::string good;
-  std::string bad = "HEAD";
+struct KeepOptions {
+  std::string scenario;  // a reference to a failure
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
-  std::string violation;  // to look for; empty: as in the bad revision
-  std::string build;  // command that builds a revision, in its top directory
-  std::string tool;   // path of the built tool, from the top directory
-  bool step = false;  // judge the revision that is checked out here
+  bool known = false;
+  std::string output;  // -o; empty: in the directory `kept`
 };
 
 struct ShrinkOptionsCli {
@@ -218,9 +171,8 @@ struct CrashcheckOptions {
 
 int RunScenario(const CommonOptions& common, const RunOptionsCli& options);
 int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options);
-int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options);
-int VerifyScenario(const CommonOptions& common, const VerifyOptions& options);
-int SweepScenarios(const CommonOptions& common, const SweepOptions& options);
+int SweepScenarios(const CommonOptions& common,
+                   const sim::SweepOptions& options);
 int ScoreMutants(const CommonOptions& common, const ScoreOptions& options);
 int Crashcheck(const CommonOptions& common, const CrashcheckOptions& options);
 int CrashcheckScenario(const CommonOptions& common,
@@ -228,8 +180,7 @@ int CrashcheckScenario(const CommonOptions& common,
 int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options);
 int Doctor(const CommonOptions& common, const DoctorOptions& options);
 int Deploy(const CommonOptions& common, const DeployOptions& options);
-int CorpusTool(const CommonOptions& common, const CorpusOptions& options);
-int Bisect(const CommonOptions& common, const BisectOptions& options);
+int KeepFailure(const CommonOptions& common, const KeepOptions& options);
 int ShrinkScenario(const CommonOptions& common,
                    const ShrinkOptionsCli& options);
 int CheckHistoryFile(const CommonOptions& common,

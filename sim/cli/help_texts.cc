@@ -34,7 +34,7 @@ std::vector<std::string> NamesOf(const std::vector<const CLI::App*>& commands) {
   return names;
 }
 
-// "list add verify prune"; empty if the command has no verbs.
+// "check dump list"; empty if the command has no verbs.
 std::string VerbsOf(const CLI::App& command) {
   const CLI::Option* verb = command.get_option_no_throw("verb");
   if (verb == nullptr) return "";
@@ -46,8 +46,8 @@ std::string VerbsOf(const CLI::App& command) {
 // A heading, and the commands below it.
 constexpr std::pair<Slice, Slice> kGroups[] = {
     {"Run a scenario", "init run scenario mutants"},
-    {"Find failures", "fuzz sweep corpus"},
-    {"Understand a failure", "explain shrink replay verify bisect bundle"},
+    {"Find failures", "fuzz sweep"},
+    {"Understand a failure", "replay shrink keep bundle"},
     {"Test other programs and databases", "maelstrom crashcheck check"},
     {"Compare designs and learn", "compare playground query"},
     {"Deploy the database", "deploy"},
@@ -95,7 +95,6 @@ constexpr std::pair<sim::ExitCode, Slice> kExitCodes[] = {
      "A self-test failed (doctor, score, crashcheck --score)."},
     {sim::kCutShort,
      "crashcheck --run found no failure, but a limit cut its search short."},
-    {sim::kCannotJudge, "git bisect must skip this revision."},
     {sim::kInterrupted, "The command was interrupted."},
 };
 

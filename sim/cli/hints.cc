@@ -13,13 +13,22 @@ namespace {
 
 // What other tools call our commands.
 constexpr std::pair<Slice, Slice> kUsualCommands[] = {
-    {"new", "init"},           {"create", "init"},
-    {"test", "fuzz"},          {"simulate", "run"},
-    {"minimize", "shrink"},    {"reduce", "shrink"},
-    {"reproduce", "replay"},   {"debug", "replay --gdb"},
-    {"list", "scenario list"}, {"validate", "scenario check"},
-    {"fmt", "scenario fmt"},   {"bugs", "mutants"},
+    {"new", "init"},
+    {"create", "init"},
+    {"test", "fuzz"},
+    {"simulate", "run"},
+    {"minimize", "shrink"},
+    {"reduce", "shrink"},
+    {"reproduce", "replay"},
+    {"debug", "replay --gdb"},
+    {"list", "scenario list"},
+    {"validate", "scenario check"},
+    {"fmt", "scenario fmt"},
+    {"bugs", "mutants"},
     {"version", "--version"},
+    {"explain", "replay"},
+    {"verify", "replay --twice"},
+    {"corpus", "keep"},
 };
 
 struct UsualOption {
@@ -33,6 +42,9 @@ constexpr UsualOption kUsualOptions[] = {
      "`run` takes one --seed; `sweep` runs many, with --seeds"},
     {"sweep", "--seed", "`sweep` takes --seeds A..B; `run` takes one --seed"},
     {"compare", "--baseline", "use --relative-to KEY=VALUE"},
+    {"", "--baseline", "commit known failures with `keep FAILURE --known`"},
+    {"", "--corpus", "commit failures with `keep FAILURE`"},
+    {"", "--cause-runs", "use --reruns N"},
     {"", "--model", "use --set replication.model=NAME"},
     {"", "--replication", "use --set replication.model=NAME"},
     {"", "--nodes", "use --set cluster.nodes=N"},

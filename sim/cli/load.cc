@@ -29,17 +29,20 @@ std::optional<sim::Scenario> LoadOrPrintError(
 std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
                          const sim::Scenario& scenario) {
   if (asked) return *asked;
-  if (scenario.capsule && scenario.seed) return *scenario.seed;
-  const char* given = std::getenv("WRINGER_SEED");
-  if (given != nullptr) {
-    if (const auto seed = sim::ParseSeed(given)) return *seed;
+  const char* const given = std::getenv("WRINGER_SEED");
+  const auto of_environment =
+      given == nullptr ? std::nullopt : sim::ParseSeed(given);
+  if (of_environment && !(scenario.capsule && scenario.seed)) {
+    sim::UseSeedNotationOf(given);
+    return *of_environment;
   }
-  if (scenario.seed) return *scenario.seed;
+  if (scenario.seed) {
+    sim::UseSeedNotationOf(scenario.source.TextOf("seed"));
+    return *scenario.seed;
+  }
   // This is the only real randomness in a simulated run. The commands print the
   // seed, so that the run can be repeated.
-  std::random_device device;
-  const std::uint64_t high = device();
-  return (high << 32) | device();
+  return std::random_device()();
 }
 
 bool CanWriteTo(const std::string& path, const std::string& flag) {

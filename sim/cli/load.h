@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "sim/triage/files.h"
 #include "sim/cli/commands.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/scenario.h"
+#include "sim/triage/files.h"
 
 namespace wringer::cli {
 

@@ -16,7 +16,7 @@
 #include "sim/cli/command_line.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/errors.h"
-#include "sim/explain/finding.h"
+#include "sim/cli/failure_reference.h"
 #include "sim/cli/help_texts.h"
 #include "sim/cli/hints.h"
 #include "sim/cli/terminal.h"
@@ -43,22 +43,17 @@ std::string ReadWindow(const std::string& text, RunOptionsCli* options) {
   return absl::StrCat("\"", text, "\" ends before it begins");
 }
 
-// Lets a command take a finding by any name that the program prints for it.
+// Lets a command take a failure by any name that the program prints for it.
 template <typename Options, typename Function>
-auto OfFinding(const Extras& extras, Function run) {
+auto OfFailure(const Extras& extras, Function run) {
   return [&extras, run](const CommonOptions& common, Options options) -> int {
-    auto capsule = CapsuleNamed(common, options.scenario);
+    auto capsule = FileOfFailure(common, options.scenario);
     if (capsule && extras.open_bundle)
       capsule = extras.open_bundle(common, *capsule);
     if (!capsule) return sim::kUsage;
     options.scenario = *capsule;
     return run(common, options);
   };
-}
-
-void AddCauseRuns(CLI::App* app, RunOptionsCli* options) {
-  AddCount(app, "--cause-runs", &options->cause_runs,
-           "Max reruns to find the causes of a failure (default: 30)");
 }
 
 // The options of `run` and `replay` about the trace and the output.
@@ -85,11 +80,14 @@ void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
                   "Programs: write a packet capture to this file");
   app->add_option("--node", options->node,
                   "Programs: trace or debug only this server");
-  AddCauseRuns(app, options);
+  if (app->get_option_no_throw("--reruns") == nullptr)
+    AddReruns(app, &options->reruns);
+  app->add_flag("--twice", options->twice,
+                "Test determinism: run twice and compare every event");
   app->add_flag("--ledger", options->ledger, "List every fault");
   AddOff(app, "--no-expect", &options->expect,
          "Ignore [expect] and check only the design's guarantees");
-  AddOff(app, "--no-keep", &options->keep, "Do not save findings");
+  AddOff(app, "--no-keep", &options->keep, "Do not save a failure");
 }
 
 // The options of a command whose scenario is a file, or is drawn by --swarm.
@@ -113,14 +111,14 @@ void AddRun(CommandLine* line) {
 }
 
 struct FuzzOptions {
-  SweepOptions campaign;
+  sim::SweepOptions campaign;
   RunOptionsCli run;  // with --seed
   bool dump = false;
 };
 
 int Fuzz(const CommonOptions& common, FuzzOptions options) {
   constexpr std::int64_t kDefaultBudget = 60 * kSecond;
-  SweepOptions& campaign = options.campaign;
+  sim::SweepOptions& campaign = options.campaign;
   campaign.swarm.on = campaign.resume.empty();
   RunOptionsCli& run = options.run;
   if (!run.seed) {
@@ -146,6 +144,7 @@ int Fuzz(const CommonOptions& common, FuzzOptions options) {
   run.swarm = campaign.swarm;
   run.settings = campaign.settings;
   run.files.html = campaign.html;
+  run.reruns = campaign.reruns;
   return RunScenario(common, run);
 }
 
@@ -169,8 +168,8 @@ void AddFuzz(CommandLine* line) {
     option->group("One run");
     if (option != seed) option->needs(seed);
   }
-  constexpr Slice kOfBoth[] = {"--help", "scenarios", "--set", "--mutant",
-                               "--html"};
+  constexpr Slice kOfBoth[] = {"--help",   "scenarios", "--set",
+                               "--mutant", "--html",    "--reruns"};
   for (CLI::Option* option : of_campaigns) {
     if (!absl::c_linear_search(kOfBoth, option->get_name()))
       option->excludes(seed);
@@ -185,11 +184,9 @@ void AddReplay(CommandLine* line, const Extras& extras) {
     return code ? *code : ReplayScenario(common, given);
   };
   const auto options = std::make_shared<RunOptionsCli>();
-  CLI::App* app = line->Add("replay", "Replay a run from a capsule or a seed",
-                            OfFinding<RunOptionsCli>(extras, run), options);
-  app->add_option("scenario", options->scenario,
-                  "A finding, a capsule, a bundle or a scenario")
-      ->required();
+  CLI::App* app = line->Add("replay", "Repeat a failure and explain it",
+                            OfFailure<RunOptionsCli>(extras, run), options);
+  app->add_option("failure", options->scenario, kFailureHelp)->required();
   AddSeed(app, &options->seed);
   AddSettings(app, &options->settings);
   AddMutants(app, &options->settings);
@@ -206,22 +203,18 @@ void AddReplay(CommandLine* line, const Extras& extras) {
       "Event number or time to stop at; writes core dumps of programs");
 }
 
-void AddExplain(CommandLine* line, const Extras& extras) {
-  const auto options = std::make_shared<RunOptionsCli>();
-  CLI::App* app =
-      line->Add("explain", "Explain a failure step by step",
-                OfFinding<RunOptionsCli>(extras, ExplainScenario), options);
-  AddChosenRun(app, options.get(), "A finding, a capsule or a scenario");
-  AddCauseRuns(app, options.get());
-  line->AddCommon(app);
-}
-
-void AddVerify(CommandLine* line, const Extras& extras) {
-  const auto options = std::make_shared<VerifyOptions>();
-  CLI::App* app =
-      line->Add("verify", "Run twice and compare every event",
-                OfFinding<VerifyOptions>(extras, VerifyScenario), options);
-  AddChosenRun(app, options.get(), "A finding, a capsule or a scenario");
+void AddKeep(CommandLine* line, const Extras& extras) {
+  const auto options = std::make_shared<KeepOptions>();
+  CLI::App* app = line->Add(
+      "keep", "Write a failure as a scenario to commit; sweeps run it first",
+      OfFailure<KeepOptions>(extras, KeepFailure), options);
+  app->add_option("failure", options->scenario, kFailureHelp)->required();
+  app->add_flag("--known", options->known,
+                "Runs that show this failure do not fail a sweep");
+  app->add_option("-o", options->output,
+                  "Output file (default: kept/NAME.toml next to the scenario)");
+  AddSeed(app, &options->seed);
+  AddSettings(app, &options->settings);
   line->AddCommon(app);
 }
 
@@ -229,8 +222,8 @@ void AddShrink(CommandLine* line, const Extras& extras) {
   const auto options = std::make_shared<ShrinkOptionsCli>();
   CLI::App* app = line->Add(
       "shrink", "Shrink a failure to the smallest scenario that still shows it",
-      OfFinding<ShrinkOptionsCli>(extras, ShrinkScenario), options);
-  AddChosenRun(app, options.get(), "A finding, a capsule or a scenario");
+      OfFailure<ShrinkOptionsCli>(extras, ShrinkScenario), options);
+  AddChosenRun(app, options.get(), kFailureHelp);
   AddDuration(
       app, "--for", &options->real_ns,
       "Wall-clock time budget (default: 5min); probing takes up to 30s more");
@@ -296,11 +289,10 @@ int Main(int argc, char** argv, const Extras& extras) {
   CommandLine line(&top);
   AddRun(&line);
   AddReplay(&line, extras);
-  AddExplain(&line, extras);
-  AddVerify(&line, extras);
   AddFuzz(&line);
   AddSweep(&line);
   AddShrink(&line, extras);
+  AddKeep(&line, extras);
   if (extras.add_commands) extras.add_commands(&line);
   AddScenario(&line);
   AddHelp(&top, &line);

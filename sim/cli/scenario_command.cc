@@ -12,7 +12,6 @@
 #include "engine/base/suggest.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/gallery.h"
-#include "sim/triage/materialise.h"
 #include "sim/campaign/sweep/generated_run.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/errors.h"
@@ -23,6 +22,7 @@
 #include "sim/scenario/file/reference.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
+#include "sim/triage/materialise.h"
 
 namespace wringer::cli {
 namespace {

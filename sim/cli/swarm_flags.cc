@@ -45,22 +45,10 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
   return run;
 }
 
-std::string RunLine(Slice command, const sim::SwarmFlags& swarm,
-                    const std::string& path, std::uint64_t seed,
-                    const std::vector<std::string>& settings) {
-  const std::string verb = !swarm.on ? std::string(command)
-                           : command == "run"
-                               ? "fuzz"
-                               : absl::StrCat(command, " --swarm");
-  return absl::StrCat(sim::ProgramName(), " ", verb, sim::SwarmWords(swarm),
-                      path.empty() ? "" : " " + ShellQuoted(path), " --seed ",
-                      sim::SeedText(seed), sim::SetFlags(settings));
-}
-
 std::string AgainLine(Slice command, const RunOptionsCli& options,
                       std::uint64_t seed) {
-  std::string line =
-      RunLine(command, options.swarm, options.scenario, seed, options.settings);
+  std::string line = sim::RunLine(command, options.swarm, options.scenario,
+                                  seed, options.settings);
   if (!options.expect) absl::StrAppend(&line, " --no-expect");
 
   if (options.until) {

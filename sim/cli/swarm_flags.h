@@ -36,10 +36,6 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
                                    const std::vector<std::string>& settings,
                                    const std::optional<std::uint64_t>& seed);
 
-// A command line for one run. `path` is empty if there is no scenario file.
-std::string RunLine(Slice command, const sim::SwarmFlags& swarm,
-                    const std::string& path, std::uint64_t seed,
-                    const std::vector<std::string>& settings);
 // A command line that repeats the run of `command` ("run" or "replay").
 std::string AgainLine(Slice command, const RunOptionsCli& options,
                       std::uint64_t seed);

@@ -15,8 +15,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "reports/history/utf8.h"
-#include "sim/triage/worker_pool.h"
 #include "sim/cli/errors.h"
+#include "sim/triage/worker_pool.h"
 
 namespace wringer::cli {
 namespace {
@@ -176,16 +176,15 @@ void Out(Slice text) {
 
 void OutHead(const CommonOptions& common, Slice subject, std::uint64_t seed,
              Slice design) {
+  if (common.verbose > 0) Out(sim::BuildLine() + "\n");
   // If stdout is not a terminal, do not wrap: a program may parse the line.
-  const auto width = ::isatty(1) == 0
-                         ? std::numeric_limits<std::size_t>::max()
-                         : static_cast<std::size_t>(StyleFor(common, 1).width);
-  const std::string build = sim::BuildLine();
-  const std::string run =
-      absl::StrCat(subject, "   seed ", sim::SeedText(seed));
-  const bool fits = build.size() + 3 + run.size() <= width;
-  Out(absl::StrCat(build, fits ? "   " : "\n  ", run, "\n"));
-  if (design.empty()) return;
+  const std::string end = absl::StrCat("   seed ", sim::SeedText(seed), "\n");
+  const auto width = static_cast<std::size_t>(StyleFor(common, 1).width);
+  if (::isatty(1) == 0 ||
+      subject.size() + design.size() + end.size() + 2 <= width) {
+    return Out(absl::StrCat(subject, design.empty() ? "" : "   ", design, end));
+  }
+  Out(absl::StrCat(subject, end));
   for (const std::string& line : reports::Fold(design, width - 2)) {
     Out(absl::StrCat("  ", line, "\n"));
   }
@@ -225,6 +224,10 @@ void OnInterrupt(int) { interrupted = 1; }
 void CatchInterrupts() {
   std::signal(SIGINT, OnInterrupt);
   std::signal(SIGTERM, OnInterrupt);
+}
+
+void PrintWarning(Slice message) {
+  Err(absl::StrCat("warning: ", message, "\n"));
 }
 
 int FailTool(const absl::Status& status) {

@@ -61,8 +61,8 @@ void CatchInterrupts();
 // Both escape control characters, other than those of a style from StyleFor.
 void Out(Slice text);  // to stdout, flushed
 void Err(Slice text);  // to stderr
-// Prints the header of a command that makes runs: build, scenario and seed,
-// then `design` if it is not empty. On a terminal, long lines are wrapped.
+// Prints the header of a command that makes runs: the scenario, `design` if it
+// is not empty, and the seed. -v adds the build.
 void OutHead(const CommonOptions& common, Slice subject, std::uint64_t seed,
              Slice design = Slice());
 // The final exit code of a command that returned `code`. If a write to stdout
@@ -71,6 +71,8 @@ void OutHead(const CommonOptions& common, Slice subject, std::uint64_t seed,
 int CodeAfterOutput(int code);
 // "error: MESSAGE\n  = help: HELP" on stderr; returns kUsage.
 int PrintError(Slice message, Slice help = Slice());
+// "warning: MESSAGE" on stderr.
+void PrintWarning(Slice message);
 // Prints the message of `status` like PrintError; returns kToolFailed.
 int FailTool(const absl::Status& status);
 // Prints the diagnostics of a scenario and their summary on stderr.

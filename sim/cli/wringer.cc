@@ -97,50 +97,6 @@ void AddDoctor(CommandLine* line) {
   line->AddCommon(app);
 }
 
-void AddCorpus(CommandLine* line) {
-  const auto corpus = std::make_shared<CorpusOptions>();
-  CLI::App* app =
-      line->Add("corpus", "Store and rerun regression scenarios and seeds",
-                CorpusTool, corpus);
-  app->add_option("verb", corpus->verb)
-      ->required()
-      ->option_text("list|add|verify|prune");
-  app->add_option("files", corpus->files, "add: scenarios or capsules");
-  app->add_option("--dir", corpus->folder, "Directory of regression scenarios");
-  app->add_option("--seeds-file", corpus->seeds_file,
-                  "File that lists the seeds");
-  AddSeed(app, &corpus->seed, "add: store only this seed of the scenario");
-  app->add_option("--name", corpus->name, "add: the regression's file name");
-  app->add_option("--fixed-in", corpus->fixed_in,
-                  "add: the commit that fixed the bug");
-  app->add_flag("--force", corpus->force,
-                "add: accept a scenario that still fails; prune: also drop the "
-                "seeds of missing scenarios");
-  line->AddCommon(app);
-}
-
-void AddBisect(CommandLine* line) {
-  const auto bisect = std::make_shared<BisectOptions>();
-  CLI::App* app = line->Add("bisect", "Find the commit that broke a scenario",
-                            Bisect, bisect);
-  app->add_option("scenario", bisect->scenario, "A capsule or a scenario")
-      ->required();
-  app->add_option("--good", bisect->good, "A revision in which it passed");
-  app->add_option("--bad", bisect->bad,
-                  "A revision in which it fails (default: HEAD)");
-  AddSeed(app, &bisect->seed);
-  AddSettings(app, &bisect->settings);
-  app->add_option(
-      "--violation", bisect->violation,
-      "Violation to look for (default: from the capsule or the bad revision)");
-  app->add_option("--build", bisect->build, "Command that builds a revision");
-  app->add_option("--tool", bisect->tool,
-                  "Path of the binary that --build produces");
-  app->add_flag("--step", bisect->step,
-                "Test the revision that is checked out");
-  line->AddCommon(app);
-}
-
 void AddQuery(CommandLine* line) {
   const auto options = std::make_shared<QueryOptionsCli>();
   CLI::App* app =
@@ -400,9 +356,6 @@ void AddExamples(CLI::App* top) {
       "To get started:\n  ", sim::ProgramName(), " init\n  ",
       sim::ProgramName(),
       " first.toml\n\n"
-      "A sweep groups failures with the same cause into a bucket and saves one "
-      "example\n"
-      "as a finding. The finding's capsule is the file that replays the run.\n"
       "Exit codes: 0 pass, 1 failure, 2 invalid input, 4 inconclusive (full "
       "list: `help --man`)."));
   for (CLI::App* app : top->get_subcommands({})) {
@@ -417,8 +370,6 @@ void AddTools(CommandLine* line) {
   AddMutantList(line);
   AddScore(line);
   AddDoctor(line);
-  AddCorpus(line);
-  AddBisect(line);
   AddBundle(line);
   AddCompare(line);
   AddCrashcheck(line);

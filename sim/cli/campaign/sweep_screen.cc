@@ -5,12 +5,10 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/counted.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::cli {
 namespace {
-
-constexpr std::size_t kSummaryWidth = 90;
 
 std::uint64_t PerSecond(std::uint64_t n, std::int64_t real_ns) {
   const auto ms = std::max<std::int64_t>(1, real_ns / 1'000'000);
@@ -18,7 +16,8 @@ std::uint64_t PerSecond(std::uint64_t n, std::int64_t real_ns) {
 }
 
 std::size_t ThingsSeen(const sim::Tally& tally) {
-  return tally.marks.size() + tally.sites.size() + tally.functions_reached;
+  return tally.marks.size() + tally.sites.size() + tally.functions_reached +
+         tally.buckets.size();
 }
 
 }  // namespace
@@ -34,7 +33,7 @@ SweepScreen::SweepScreen(const CommonOptions& common, const sim::Tally* tally,
       style_(StyleFor(common, STDERR_FILENO)),
       simulated_before_ns_(tally->simulated_ns),
       status_(common, StatusLine::kEveryHalfMinute),
-      marks_(ThingsSeen(*tally)) {}
+      things_seen_(ThingsSeen(*tally)) {}
 
 // Shows the progress against the time budget if there is one, else in runs.
 std::string SweepScreen::Progress() const {
@@ -55,13 +54,10 @@ std::string SweepScreen::Line() const {
       " ", Progress(), "   ", PerSecond(tally_.runs - resumed_, real), "/s   ",
       sim::CountText(static_cast<std::uint64_t>(simulated / real)),
       "x real time");
-  absl::StrAppend(&line, "   nothing new for ", ClockText(real - new_mark_ns_));
+  absl::StrAppend(&line, "   nothing new for ", ClockText(real - last_new_ns_));
   if (!note_.empty()) absl::StrAppend(&line, "   ", note_);
-  const std::size_t kinds = tally_.kinds.size();
-  if (kinds > 0) {
-    absl::StrAppend(&line, "   ", sim::CountText(tally_.failed), " failed in ",
-                    Counted(kinds, "bucket"));
-  }
+  if (tally_.failed > 0)
+    absl::StrAppend(&line, "   ", sim::CountText(tally_.failed), " failed");
   if (tally_.inconclusive > 0) {
     absl::StrAppend(&line, "   ", tally_.inconclusive, " inconclusive");
   }
@@ -72,22 +68,18 @@ void SweepScreen::Tick() {
   if (status_.Due()) status_.Show(Line());
 }
 
-void SweepScreen::OnRecord(const sim::RunRecord& record, bool new_kind) {
-  if (const std::size_t seen = ThingsSeen(tally_); seen > marks_) {
-    marks_ = seen;
-    new_mark_ns_ = real_ns();
+void SweepScreen::OnRecord(const sim::RunRecord& record, bool new_bucket) {
+  if (const std::size_t seen = ThingsSeen(tally_); seen > things_seen_) {
+    things_seen_ = seen;
+    last_new_ns_ = real_ns();
   }
-  if (!new_kind) return;
+  if (!new_bucket) return;
   Clear();
-  const std::size_t slash = record.violation.find('/');
   Err(absl::StrCat(
-      "   ", style_.Paint(reports::Color::kBad, style_.Sign("\u2717", "x")),
-      " ", ClockText(real_ns()), "  ", record.violation.substr(0, slash), "  ",
-      record.violation.substr(slash + 1), "-", record.fingerprint, "  ",
-      record.scenario, "  seed ", sim::SeedText(record.seed), "\n"));
-  for (const std::string& line : reports::Fold(record.summary, kSummaryWidth)) {
-    Err(absl::StrCat("           ", line, "\n"));
-  }
+      "  ", style_.Paint(reports::Color::kBad, style_.Sign("\u2717", "x")), " ",
+      ClockText(real_ns()), "  found ", sim::FailureName(record.signature),
+      " with seed ", sim::SeedText(record.seed), " of ", record.scenario,
+      "\n"));
 }
 
 }  // namespace wringer::cli

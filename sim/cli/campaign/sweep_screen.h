@@ -1,6 +1,5 @@
 // Shows the progress of a sweep. On a terminal it redraws one line; in a log
-// it prints that line every half minute. Each new failure bucket gets its own
-// line.
+// it prints that line every half minute. Each new failure gets its own line.
 #ifndef WR_SIM_CLI_CAMPAIGN_SWEEP_SCREEN_H_
 #define WR_SIM_CLI_CAMPAIGN_SWEEP_SCREEN_H_
 
@@ -24,7 +23,7 @@ class SweepScreen {
 
   // Redraws the line if it is due.
   void Tick();
-  void OnRecord(const sim::RunRecord& record, bool new_kind);
+  void OnRecord(const sim::RunRecord& record, bool new_bucket);
   // Adds a remark to the progress line.
   void SetNote(std::string note) { note_ = std::move(note); }
   // Erases the progress line.
@@ -44,8 +43,9 @@ class SweepScreen {
   const reports::Style style_;
   const std::int64_t simulated_before_ns_;
   StatusLine status_;
-  std::int64_t new_mark_ns_ = 0;  // when the last new mark was reached
-  std::size_t marks_ = 0;
+  std::int64_t last_new_ns_ =
+      0;  // when a probe, site, function or failure was last new
+  std::size_t things_seen_ = 0;
   std::string note_;
 };
 

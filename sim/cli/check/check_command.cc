@@ -13,12 +13,14 @@
 #include "reports/check/check_foreign.h"
 #include "reports/check/check_history.h"
 #include "reports/exchanges/check_exchanges.h"
+#include "reports/history/describe.h"
 #include "reports/history/import.h"
 #include "reports/history/json_writer.h"
 #include "reports/history/jsonl.h"
 #include "reports/history/unpack.h"
 #include "reports/history/utf8.h"
 #include "reports/render/check_lines.h"
+#include "reports/render/figures/latency_figure.h"
 #include "reports/render/figures/order_figure.h"
 #include "reports/render/foreign_timeline.h"
 #include "reports/render/html_text.h"
@@ -124,8 +126,9 @@ std::vector<std::pair<Slice, std::optional<std::string>>> ChoicesOf(
 }
 
 // Writes the page, if one is wanted. Returns `code`, unless that fails.
+template <typename History>
 int WithPage(
-    int code, const CheckOptionsCli& options,
+    int code, const CheckOptionsCli& options, const History& history,
     const std::vector<CheckResult>& results,
     absl::FunctionRef<std::string(const reports::Finding&)> operations_of) {
   if (options.html.empty()) return code;
@@ -136,7 +139,8 @@ int WithPage(
   }
   const absl::Status written = sim::WriteFile(
       options.html,
-      CheckPage(options.history, command, results, operations_of));
+      CheckPage(options.history, command, results,
+                reports::LatencyFigure(history, results), operations_of));
   return written.ok() ? code : FailTool(written);
 }
 
@@ -231,8 +235,8 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
     if (history->call_count() == history->exchanges().size()) results.clear();
     absl::c_move(more, std::back_inserter(results));
   }
-  return WithPage(PrintOwn(common, *history, results), options, results,
-                  [&](const reports::Finding& finding) {
+  return WithPage(PrintOwn(common, *history, results), options, *history,
+                  results, [&](const reports::Finding& finding) {
                     return reports::OrderFigure(*history, finding);
                   });
 }
@@ -259,8 +263,9 @@ int PrintForeign(const CommonOptions& common,
         reports::ForeignTimelineText(history, finding, style);
     if (!lanes.empty()) Out("\n" + lanes);
     if (common.verbose > 0 || findings.size() == 1) continue;
-    Out(absl::StrCat("\nThis is the first of ", findings.size(),
-                     " findings. Use -v or --html to see the others.\n"));
+    Out(absl::StrCat("\nUse -v or --html to see ",
+                     reports::CountOf(findings.size() - 1, "more example"),
+                     ".\n"));
     break;
   }
   Out(Ending(overall, results));
@@ -278,7 +283,7 @@ int ShowForeign(const CommonOptions& common, const CheckOptionsCli& options,
     return html;
   };
   return WithPage(PrintForeign(common, history, {result}, operations), options,
-                  {result}, operations_of);
+                  history, {result}, operations_of);
 }
 
 int JudgeTxns(const CommonOptions& common, const CheckOptionsCli& options,

@@ -116,6 +116,7 @@ std::string LevelsTable(const std::vector<reports::LevelResult>& levels) {
 
 std::string CheckPage(
     Slice file, Slice command, const std::vector<CheckResult>& results,
+    Slice overview,
     absl::FunctionRef<std::string(const reports::Finding&)> operations_of) {
   const CheckStatus overall = reports::Overall(results);
   const reports::Finding* const first = reports::FirstFinding(results);
@@ -141,6 +142,9 @@ std::string CheckPage(
     }
     levels += LevelsTable(result.levels);
   }
+  if (!overview.empty())
+    absl::StrAppend(&body, "<section><h2>The whole history</h2>\n", overview,
+                    "</section>\n");
   absl::StrAppend(&body, "<div class=\"two\">\n", ResultsTable(results), levels,
                   "</div>\n</main>\n");
   return reports::FilledTemplate(InTag("title", head), body);

@@ -13,9 +13,11 @@
 namespace wringer::cli {
 
 // `file` is the name of the history, and `command` repeats the check.
+// `overview` is HTML about the whole history, and may be empty.
 // `operations_of` returns HTML that shows the operations of a finding.
 std::string CheckPage(
     Slice file, Slice command, const std::vector<reports::CheckResult>& results,
+    Slice overview,
     absl::FunctionRef<std::string(const reports::Finding&)> operations_of);
 
 }  // namespace wringer::cli

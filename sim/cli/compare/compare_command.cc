@@ -138,7 +138,7 @@ std::uint64_t KindsFired(
 }
 
 // Explains why a run has no measures. For the values of `violation`, see
-// DeathOf in sim/campaign/fingerprint.cc.
+// sim/triage/signature.h.
 std::string EndText(const std::string& violation) {
   if (violation == "engine/hang") {
     return "the run took longer than run.limits.wall";
@@ -497,7 +497,7 @@ class Compare {
           sim::ResultsDir::Create(
               common_.out, absl::StrCat("compare-", sim::Build().commit)));
       results_.emplace(std::move(results));
-      sim::PruneResults(common_.out, "compare", SweepOptions().keep_runs);
+      sim::PruneResults(common_.out, "compare", sim::SweepOptions().keep_runs);
     }
     return absl::OkStatus();
   }
@@ -585,8 +585,8 @@ class Compare {
 
   void Take(const sim::RunRecord& record) {
     const std::size_t cell = numbers_[record.scenario];
-    if (!record.violation.empty()) {
-      TakeFailure(cell, record.seed, EndText(record.violation));
+    if (!record.signature.rule.empty()) {
+      TakeFailure(cell, record.seed, EndText(record.signature.rule));
       return;
     }
     absl::StatusOr<ComparedRun> answer = sim::DecodeComparedRun(record.summary);

@@ -236,8 +236,9 @@ int TestMaelstrom(const CommonOptions& common,
       Err("note: logs are not printed when several tests run. They are saved "
           "with each finding.\n");
     }
-    SweepOptions sweep = options.sweep;
+    sim::SweepOptions sweep = options.sweep;
     sweep.scenarios = {*path};
+    sweep.reruns = options.run.reruns;
     return SweepScenarios(common, sweep);
   }
   RunOptionsCli run = options.run;

@@ -34,8 +34,8 @@ struct MaelstromOptions {
   bool log_stderr = false;
   bool log_messages = false;
 
-  RunOptionsCli run;   // its `settings` become a part of the scenario file
-  SweepOptions sweep;  // used if it has a last seed
+  RunOptionsCli run;        // its `settings` become a part of the scenario file
+  sim::SweepOptions sweep;  // used if it has a last seed
 };
 
 int TestMaelstrom(const CommonOptions& common, const MaelstromOptions& options);

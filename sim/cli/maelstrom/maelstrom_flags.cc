@@ -135,8 +135,7 @@ void AddSeedFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_flag("--log-stderr", options->log_stderr, "Print the nodes' logs");
   app->add_flag("--log-net-send,--log-net-recv", options->log_messages,
                 "Print each message when it is sent and received");
-  AddCount(app, "--cause-runs", &options->run.cause_runs,
-           "Max reruns to find the causes of a failure (default: 30)");
+  AddReruns(app, &options->run.reruns);
   AddOff(app, "--no-keep", &options->run.keep, "Do not save findings");
   app->add_option("--seeds,--test-count", options->sweep.last_seed,
                   "Sweep the first N seeds, instead of one run")

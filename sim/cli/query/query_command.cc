@@ -11,13 +11,13 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/query/query_text.h"
-#include "sim/triage/execute.h"
 #include "sim/cli/terminal.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/names.h"
 #include "sim/systems/kv/cluster/translate.h"
 #include "sim/systems/kv/run/kv_deployment.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/triage/rerun.h"
 
 namespace wringer::cli {
 namespace {
@@ -68,13 +68,12 @@ int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options) {
   run.seed = seed;
   run.oracles = false;
   run.own.As<sim::KvOptions>().query = *query;
-  KeepWallLimit(*scenario, &run);
-  const absl::StatusOr<sim::RunResult> result = sim::Run(*scenario, run);
-  EndWallLimit();
-  if (!result.ok()) {
-    return PrintError(result.status().message(),
+  const absl::StatusOr<sim::FinishedRun> finished =
+      sim::RunOnce(*scenario, run);
+  if (!finished.ok())
+    return PrintError(finished.status().message(),
                       "change the scenario's design");
-  }
+  const sim::RunResult* const result = &finished->result;
   if (!sim::Kv(*result).answer) {
     Err("INCONCLUSIVE   the run ended before the query completed\n");
     return sim::kInconclusive;

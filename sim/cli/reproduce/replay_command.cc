@@ -1,21 +1,20 @@
-// wringer replay: repeats a run and compares it with its capsule, or opens it
-// in a debugger.
+// wringer replay: repeats a failure and explains it, or opens it in a debugger.
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "engine/base/counted.h"
 #include "reports/history/utf8.h"
-#include "sim/triage/capsule.h"
-#include "sim/triage/worker_pool.h"
 #include "sim/cli/commands.h"
-#include "sim/explain/divergence_report.h"
+#include "sim/cli/failure_reference.h"
 #include "sim/cli/load.h"
 #include "sim/cli/reproduce/stop_point.h"
 #include "sim/cli/run/guest_debugging.h"
@@ -23,10 +22,13 @@
 #include "sim/cli/start/embedded_files.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/explain/failure.h"
+#include "sim/explain/divergence_report.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/harness/run.h"
 #include "sim/harness/system/runs_on_host.h"
+#include "sim/triage/capsule.h"
+#include "sim/triage/signature.h"
+#include "sim/triage/worker_pool.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::cli {
@@ -103,64 +105,31 @@ void ListExposedPaths(const sim::Scenario& scenario) {
 
 // Returns kHeld if the run is the same as the capsule's run. Otherwise prints
 // where the two begin to differ, and returns an error code unless `force` is
-// set. `say` is Out or Err, because stdout may be reserved for a JSON document.
-int CompareWithCapsule(const sim::Scenario& scenario,
-                       const sim::RunResult& result, bool force,
-                       bool other_host, void (*say)(Slice text)) {
-  const auto trail = sim::TrailOf(*scenario.capsule);
-  if (!trail.ok()) {
-    return PrintError(trail.status().message(),
-                      "use the original capsule, because this one "
-                      "was changed by hand");
+// set.
+int CompareWithCapsule(const CommonOptions& common, const sim::FinishedRun& run,
+                       bool force, bool other_host) {
+  const absl::StatusOr<std::string> difference =
+      sim::DifferenceFromCapsule(run, other_host);
+  if (!difference.ok()) {
+    return PrintError(
+        difference.status().message(),
+        "use the original capsule, because this one was changed by hand");
   }
-  const bool partial = result.end == sim::RunEnd::kStopped ||
-                       result.end == sim::RunEnd::kWallLimit;
-  const auto window = sim::FirstDifference(*trail, result, partial);
-  if (!window) {
-    const auto passed = static_cast<std::size_t>(
-        absl::c_count_if(trail->marks, [&](const sim::DigestMark& m) {
-          return m.event_number <= result.events;
-        }));
-    say(absl::StrCat("  matches the capsule: ", Counted(passed, "checkpoint"),
-                     partial ? " so far" : " and the final digest", "\n"));
+  // With --json, stdout is reserved for the document.
+  const auto say = common.json ? Err : Out;
+  if (difference->empty()) {
+    if (common.verbose > 0) say("  the run matches its capsule\n");
     return sim::kHeld;
   }
-  // Repeat the run with this build, to find out whether this build is
-  // nondeterministic or differs from the build of the capsule.
-  sim::RunOptions options;
-  options.seed = result.seed;
-  const auto again = sim::Run(scenario, options);
-  const auto own = again.ok()
-                       ? sim::FirstDifference(TrailOf(*again), result, partial)
-                       : std::nullopt;
-  say("FAIL   the run does not match the capsule\n");
-  // If files have changed, the first different event explains nothing.
-  if (!other_host) say(CapsuleDivergenceReport(scenario, result.seed, *window));
-  if (own) {
-    say(absl::StrCat("  Two runs of this build differ as well:\n",
-                     DivergenceReport(scenario, result.seed, *own)));
-  } else if (other_host) {
-    say("  The run is deterministic here, so see the warnings above for the "
-        "cause.\n");
-  } else if (sim::HostSystemOf(scenario) != nullptr &&
-             scenario.capsule->build == sim::BuildLine()) {
-    say("  Two runs here agree, and no file that the capsule lists has "
-        "changed.\n  The times or modes of files may differ; a bundle keeps "
-        "them.\n");
-  } else {
-    say(
-        absl::StrCat("  Two runs of this build agree, so the capsule is from a "
-                     "different build:\n"
-                     "  ",
-                     scenario.capsule->build, "\n"));
+  if (force) {
+    say("  the run differs from the saved one\n");
+    if (common.verbose > 0) say(*difference);
+    return sim::kHeld;
   }
-  if (!force) {
-    say("  if you have changed the code, add --force: the same faults then "
-        "test "
-        "the new code\n");
-    return sim::kNotDeterministic;
-  }
-  return sim::kHeld;
+  say(absl::StrCat("FAIL   the run does not match the capsule\n", *difference,
+                   "  if you have changed the code, add --force: the same "
+                   "faults then test the new code\n"));
+  return sim::kNotDeterministic;
 }
 
 // Prints an error and returns false if the file seems to be a truncated
@@ -175,22 +144,27 @@ bool IsWhole(const sim::Scenario& scenario, const RunOptionsCli& options) {
                "use the original file, or `run` for an edited one");
     return false;
   }
-  if (options.seed) return true;
+  const std::filesystem::path name =
+      std::filesystem::path(options.scenario).filename();
+  if (options.seed || (name != sim::kCapsuleFile && name != sim::kOriginalFile))
+    return true;
   PrintError(absl::StrCat("\"", options.scenario,
                           "\" has no [capsule]: it is incomplete or not a "
                           "capsule"),
-             "use `run`, or `replay` with --seed, for other scenarios");
+             "use the original file, or `run` for an edited one");
   return false;
 }
 
-std::string SameVerdict(const sim::CapsuleSpec& capsule,
-                        const sim::Verdict& verdict) {
-  const sim::Failure failure = FailureOf(verdict);
-  const bool same = failure.id == capsule.violation &&
-                    failure.fingerprint == capsule.fingerprint;
-  return absl::StrCat(
-      same ? "  same verdict: " : "  DIFFERENT verdict; it was ",
-      capsule.violation, " ", capsule.fingerprint, "\n");
+// The directory of the saved report, if this run is the one that it describes.
+std::string DirectoryOfReport(const std::string& path) {
+  const std::filesystem::path file(path);
+  std::error_code error;
+  const bool has_report =
+      file.filename() == sim::kCapsuleFile &&
+      std::filesystem::exists(file.parent_path() / "report.html", error);
+  return !has_report              ? ""
+         : file.has_parent_path() ? file.parent_path().string()
+                                  : ".";
 }
 
 }  // namespace
@@ -200,9 +174,14 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   if (!scenario) return sim::kUsage;
   if (!options.expect) scenario->expect = {};
   const std::uint64_t seed = ChooseSeed(options.seed, *scenario);
+  if (options.twice) {
+    ListExposedPaths(*scenario);
+    return CompareTwoRuns(common, options.scenario, *scenario, seed);
+  }
   // With other settings or another seed the run is expected to differ.
-  const bool checked =
-      scenario->capsule && options.settings.empty() && scenario->seed == seed;
+  const bool checked = scenario->capsule &&
+                       !scenario->capsule->digest.empty() &&
+                       options.settings.empty() && scenario->seed == seed;
   // With programs as nodes, the debugger is for them and not for the simulator.
   const bool has_guests = sim::HostSystemOf(*scenario) != nullptr;
   auto run = PrepareRun(common, "replay", options, *scenario, seed);
@@ -224,35 +203,35 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   ListExposedPaths(*scenario);
   if (checked) WarnOfBuild(*scenario->capsule);
   const bool other_host = checked && WarnOfHost(*scenario);
-  const std::int64_t began = sim::HostNanos();
-  const auto result =
-      RunWithProgress(common, *scenario, *run,
-                      /*in_debugger=*/StopsForDebugging(options));
-  if (debugger_failed) return sim::kUsage;
-  if (!result.ok()) {
-    return PrintError(result.status().message(),
-                      "correct the scenario or the options");
-  }
+  const bool debugs = StopsForDebugging(options);
+  const std::optional<sim::FinishedRun> finished = RunWithProgress(
+      common, *scenario, *run,
+      debugs ? sim::WallLimit::kNone : sim::WallLimit::kOfScenario);
+  if (!finished || debugger_failed) return sim::kUsage;
   if (has_guests && !options.stop_at.empty() &&
-      result->end != sim::RunEnd::kStopped) {
-    Err(absl::StrCat("warning: the run ended before --stop-at ",
-                     options.stop_at, "\n"));
+      finished->result.end != sim::RunEnd::kStopped) {
+    PrintWarning("the run ended before --stop-at " + options.stop_at);
   }
-  const std::int64_t real_ns = sim::HostNanos() - began;
   if (checked) {
-    const int code = CompareWithCapsule(*scenario, *result, options.force,
-                                        other_host, common.json ? Err : Out);
+    const int code =
+        CompareWithCapsule(common, *finished, options.force, other_host);
     if (code != sim::kHeld) return code;
   }
-  const sim::Verdict verdict = Judge(*scenario, *result);
-  const sim::PrintedRun printed{*scenario,        *result,           verdict,
-                                options.scenario, run->replay_line,  real_ns,
-                                options.ledger,   common.verbose > 0};
-  const bool whole = !options.until && result->end != sim::RunEnd::kStopped &&
-                     result->end != sim::RunEnd::kWallLimit;
-  const bool compared = checked && whole && options.expect;
-  return ConcludeRun(common, options, printed,
-                     compared ? SameVerdict(*scenario->capsule, verdict) : "");
+  const bool is_saved_run = checked && options.expect && finished->whole() &&
+                            absl::StrFormat("%016x", finished->result.digest) ==
+                                scenario->capsule->digest;
+  if (is_saved_run && !finished->verdict.Shows(scenario->capsule->violation) &&
+      scenario->capsule->violation != sim::kNotSeen) {
+    PrintWarning(absl::StrCat("the same run no longer shows ",
+                              scenario->capsule->violation));
+  }
+  // A trace is read for one run, so experiments would only make the user wait.
+  return ConcludeRun(
+      common, options, *finished,
+      {.subject = options.scenario,
+       .replay = run->replay_line,
+       .find_causes = !debugs && !run->trace_sink,
+       .saved = is_saved_run ? DirectoryOfReport(options.scenario) : ""});
 }
 
 }  // namespace wringer::cli

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
-#include "sim/cli/reproduce/node_lines.h"
 #include "sim/cli/terminal.h"
 #include "sim/world/core/node_runtime.h"
 
@@ -38,7 +37,8 @@ void StopPoint::AfterEvent(const sim::EventRecord& event) {
 }
 
 void StopPoint::PrintNodes() const {
-  for (const NodeId node : nodes_) Out(NodeLine(node, access_));
+  for (const NodeId node : nodes_)
+    Out(absl::StrCat("  ", sim::NodeStateText(node, access_), "\n"));
 }
 
 void StopPoint::ListFibers(NodeId only) {

@@ -13,8 +13,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/cli/reproduce/node_lines.h"
 #include "sim/cli/run/stop_at.h"
+#include "sim/explain/report/node_details.h"
 #include "sim/harness/run_observer.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/core/node_fibers.h"
@@ -25,7 +25,7 @@ namespace wringer::cli {
 class StopPoint final : public sim::RunObserver {
  public:
   StopPoint(const StopAt& stop, const sim::Scenario& scenario)
-      : nodes_(NodesOf(scenario)),
+      : nodes_(sim::DescribedNodes(scenario)),
         preloads_(scenario.workload.preload),
         event_(stop.event),
         at_(stop.time) {}

@@ -5,18 +5,27 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
+#include "engine/base/status_macros.h"
 #include "reports/history/jepsen_writer.h"
 #include "reports/history/jsonl.h"
 #include "reports/render/html.h"
 #include "reports/render/perfetto.h"
-#include "sim/cli/investigate.h"
+#include "reports/render/run_text.h"
+#include "sim/campaign/results_dir.h"
+#include "sim/campaign/sweep/drawn_run.h"
+#include "sim/campaign/sweep/host.h"
+#include "sim/campaign/sweep/kept_failures.h"
+#include "sim/cli/failure_reference.h"
 #include "sim/cli/load.h"
 #include "sim/cli/run/trace_options.h"
-#include "sim/triage/execute.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/divergence_report.h"
 #include "sim/explain/report/run_report_of.h"
+#include "sim/harness/system/runs_on_host.h"
 #include "sim/harness/system/system.h"
+#include "sim/triage/capsule.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::cli {
 namespace {
@@ -24,36 +33,9 @@ namespace {
 // Progress is shown only after a run has taken this much real time.
 constexpr std::int64_t kLongRun = 1'000'000'000;
 
-// These two return `code`. If a write fails, they print an error and return
-// kToolFailed.
-int WriteRunFiles(const RunOptionsCli& options, sim::PrintedRun run, int code) {
-  const RunFiles& files = options.files;
-  if (files.html.empty() && files.perfetto.empty()) return code;
-  sim::Causes causes;
-  // An experiment is a whole run, so a run that was stopped gets none.
-  const bool whole = run.result.end != sim::RunEnd::kStopped &&
-                     run.result.end != sim::RunEnd::kWallLimit;
-  if (run.causes == nullptr && !files.html.empty() && whole) {
-    causes = Investigate(run.judged(), options.cause_runs);
-    run.causes = &causes;
-  }
-  const reports::RunReport report = sim::RunReportOf(run);
-  absl::Status written;
-  if (!files.html.empty()) {
-    written.Update(sim::WriteFile(files.html, reports::RunPage(report)));
-  }
-  if (!files.perfetto.empty()) {
-    written.Update(
-        sim::WriteFile(files.perfetto, reports::PerfettoTrace(report)));
-  }
-  if (written.ok()) return code;
-  PrintError(written.message(), "the verdict is valid, but a file is missing");
-  return sim::kToolFailed;
-}
-
 // The content of the history file `path`. Warns of what its format leaves out.
-std::string HistoryText(const std::string& path, const sim::PrintedRun& run) {
-  const reports::History& history = run.result.history;
+std::string HistoryText(const std::string& path,
+                        const reports::History& history) {
   const bool edn = absl::EndsWith(path, ".edn");
   const std::size_t txns = history.transactions().size();
   const std::size_t scans = history.scans().size();
@@ -76,14 +58,55 @@ std::string HistoryText(const std::string& path, const sim::PrintedRun& run) {
                : reports::WriteJsonl(history);
 }
 
-int WriteHistory(const std::string& path, const sim::PrintedRun& run,
-                 int code) {
-  if (path.empty()) return code;
-  const absl::Status written = sim::WriteFile(path, HistoryText(path, run));
-  if (written.ok()) return code;
-  PrintError(written.message(),
-             "the verdict is valid, but the history was not written");
-  return sim::kToolFailed;
+sim::RerunOptions RerunsWithProgress(StatusLine* status, std::string what,
+                                     std::optional<std::uint64_t> reruns) {
+  return {reruns, sim::Cores(),
+          [status, what = std::move(what)](std::uint64_t runs) {
+            if (status->Due())
+              status->Show(
+                  absl::StrCat("  ", what, ": ", sim::Plural(runs, "rerun")));
+            return true;
+          }};
+}
+
+// The report of a run that is not saved.
+reports::RunReport ReportOf(const CommonOptions& common,
+                            const RunOptionsCli& options, sim::PrintedRun run,
+                            bool find_causes) {
+  const bool has_page = !options.files.html.empty();
+  sim::Causes causes;
+  // An experiment is a whole run, so a run that was stopped gets none.
+  const bool whole = run.result.end != sim::RunEnd::kStopped &&
+                     run.result.end != sim::RunEnd::kWallLimit;
+  if ((find_causes || has_page) && whole && options.reruns != 0u &&
+      sim::HasTargetFailure(run.verdict)) {
+    StatusLine status(common);
+    causes = FindCauses(
+        run.judged(), sim::SettingTrialsFor(run.scenario),
+        RerunsWithProgress(&status, "finding the causes", options.reruns));
+    status.Clear();
+    run.causes = &causes;
+  }
+  const bool explains = whole && run.verdict.principal() != nullptr &&
+                        (find_causes || common.verbose > 0);
+  return has_page || explains ? sim::RunReportOf(run) : sim::BriefReportOf(run);
+}
+
+// `explained` may be of a shrunk run. The other files are about `run` itself.
+absl::Status WriteRunFiles(const RunOptionsCli& options,
+                           const sim::PrintedRun& run,
+                           const reports::RunReport& explained) {
+  const RunFiles& files = options.files;
+  absl::Status written;
+  if (!files.html.empty())
+    written.Update(sim::WriteFile(files.html, reports::RunPage(explained)));
+  if (!files.perfetto.empty())
+    written.Update(sim::WriteFile(
+        files.perfetto, reports::PerfettoTrace(sim::RunReportOf(run))));
+  if (!options.history.empty())
+    written.Update(sim::WriteFile(
+        options.history, HistoryText(options.history, run.result.history)));
+  return written;
 }
 
 }  // namespace
@@ -108,15 +131,15 @@ std::optional<sim::RunOptions> PrepareRun(const CommonOptions& common,
 
 void OutRunHead(const CommonOptions& common, Slice subject,
                 const sim::Scenario& scenario, std::uint64_t seed) {
-  if (common.json) return;
-  OutHead(common, subject, seed, common.quiet ? "" : sim::DesignLine(scenario));
-  if (!common.quiet) Out("\n");
+  if (!common.json)
+    OutHead(common, subject, seed,
+            common.quiet ? "" : sim::DesignLine(scenario));
 }
 
-absl::StatusOr<sim::RunResult> RunWithProgress(const CommonOptions& common,
-                                               const sim::Scenario& scenario,
-                                               sim::RunOptions run,
-                                               bool in_debugger) {
+std::optional<sim::FinishedRun> RunWithProgress(const CommonOptions& common,
+                                                const sim::Scenario& scenario,
+                                                sim::RunOptions run,
+                                                sim::WallLimit limit) {
   StatusLine status(common);
   const auto show = [&status, length = scenario.run.length](Nanos elapsed) {
     if (!status.Due() || status.elapsed_ns() < kLongRun) return;
@@ -127,25 +150,86 @@ absl::StatusOr<sim::RunResult> RunWithProgress(const CommonOptions& common,
             : " simulated: settling"));
   };
   if (!run.trace_sink) run.on_progress = show;
-  if (!in_debugger) KeepWallLimit(scenario, &run);
-  auto result = sim::Run(scenario, run);
+  absl::StatusOr<sim::FinishedRun> finished =
+      sim::RunOnce(scenario, std::move(run), limit);
   status.Clear();
-  EndWallLimit();
-  return result;
+  if (!finished.ok()) {
+    PrintError(finished.status().message());
+    return std::nullopt;
+  }
+  if (!finished->warning.empty()) PrintWarning(finished->warning);
+  return *std::move(finished);
+}
+
+int CompareTwoRuns(const CommonOptions& common, const std::string& subject,
+                   const sim::Scenario& scenario, std::uint64_t seed) {
+  OutRunHead(common, subject, scenario, seed);
+  sim::RunOptions options;
+  options.seed = seed;
+  const absl::StatusOr<sim::TwoRuns> both = sim::RunTwice(scenario, options);
+  if (!both.ok()) return PrintError(both.status().message());
+  Out(common.json ? TwoRunsJson(subject, seed, *both)
+                  : TwoRunsText(scenario, seed, *both));
+  return both->code();
+}
+
+std::optional<sim::SavedFinding> SaveWithProgress(
+    const CommonOptions& common, const sim::FinishedRun& run,
+    const std::string& subject, std::optional<std::uint64_t> reruns) {
+  const std::string name = sim::FailureName(sim::SignatureToSave(run.judged()));
+  StatusLine status(common, StatusLine::kEveryHalfMinute);
+  const auto save = [&]() -> absl::StatusOr<sim::SavedFinding> {
+    WR_ASSIGN_OR_RETURN(
+        const std::string results,
+        sim::MakeDatedFolder(common.out, "run-" + sim::Build().commit));
+    const std::string directory = absl::StrCat(results, "/findings/", name);
+    sim::FindingPlace place{directory, subject,
+                            ReplayLine(common, name, directory)};
+    place.origin.scenarios = sim::ScenariosOf(subject, run.scenario);
+    const char* const work = sim::HasGeneratedFaults(run.scenario)
+                                 ? "shrinking "
+                                 : "finding the causes of ";
+    return sim::SaveFinding(run, place,
+                            RerunsWithProgress(&status, work + name, reruns));
+  };
+  absl::StatusOr<sim::SavedFinding> saved = save();
+  status.Clear();
+  if (saved.ok()) return *std::move(saved);
+  PrintWarning(saved.status().message());
+  return std::nullopt;
 }
 
 int ConcludeRun(const CommonOptions& common, const RunOptionsCli& options,
-                const sim::PrintedRun& run, Slice remark) {
+                const sim::FinishedRun& run, const Conclusion& conclusion) {
+  const reports::Style style = StyleFor(common, 1);
+  const reports::RunTextOptions text{options.ledger, common.verbose > 0};
+  const sim::PrintedRun printed{
+      run.scenario,      run.result,  run.verdict, conclusion.subject,
+      conclusion.replay, run.real_ns, nullptr,     conclusion.saved};
+  reports::RunReport brief = sim::BriefReportOf(printed);
+  const bool has_text =
+      !common.json && (!common.quiet || !run.verdict.passed());
+  // The reruns take seconds, so the checks are printed first.
+  if (has_text) Out(reports::RunSummaryText(brief, text, style));
+  std::optional<sim::SavedFinding> saved;
+  if (conclusion.save && run.verdict.failed() && run.whole())
+    saved = SaveWithProgress(common, run, conclusion.subject, options.reruns);
+  const reports::RunReport explained =
+      saved ? std::move(saved->report)
+            : ReportOf(common, options, printed, conclusion.find_causes);
   if (common.json) {
-    Out(sim::RunJson(run) + "\n");
+    brief.replay = explained.replay;
+    Out(reports::RunJson(brief, &explained) + "\n");
   } else {
-    const reports::Style style = StyleFor(common, 1);
-    if (!common.quiet || !run.verdict.passed()) Out(sim::RunText(run, style));
-    Out(remark);
-    Out(sim::RunEnding(run, style));
+    if (has_text) Out(reports::ExplanationText(explained, text, style));
+    if (saved && !saved->divergence.empty())
+      Out(style.Paint(reports::Color::kBad, saved->divergence));
+    Out(reports::RunEnding(explained, style));
   }
-  const int code = WriteRunFiles(options, run, sim::ExitCodeOf(run.verdict));
-  return WriteHistory(options.history, run, code);
+  const absl::Status written = WriteRunFiles(options, printed, explained);
+  if (written.ok()) return sim::ExitCodeOf(run.verdict);
+  PrintError(written.message(), "the verdict is valid, but a file is missing");
+  return sim::kToolFailed;
 }
 
 }  // namespace wringer::cli

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "sim/cli/commands.h"
+#include "sim/explain/finding.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/harness/run.h"
 
@@ -25,19 +26,36 @@ std::optional<sim::RunOptions> PrepareRun(const CommonOptions& common,
 void OutRunHead(const CommonOptions& common, Slice subject,
                 const sim::Scenario& scenario, std::uint64_t seed);
 
-// Executes the run within run.limits.wall. A terminal shows the progress of a
-// long run: "3.2 s of 60.0 s simulated". In a debugger a run has no time limit,
-// because stepping takes long.
-absl::StatusOr<sim::RunResult> RunWithProgress(const CommonOptions& common,
-                                               const sim::Scenario& scenario,
-                                               sim::RunOptions run,
-                                               bool in_debugger = false);
+// Executes the run. A terminal shows the progress of a long one: "3.2 s of 60.0
+// s simulated". On an error, prints it and returns nullopt.
+std::optional<sim::FinishedRun> RunWithProgress(
+    const CommonOptions& common, const sim::Scenario& scenario,
+    sim::RunOptions run, sim::WallLimit limit = sim::WallLimit::kOfScenario);
+
+// --twice: runs the scenario twice, prints whether the runs are equal, and
+// returns the exit code.
+int CompareTwoRuns(const CommonOptions& common, const std::string& subject,
+                   const sim::Scenario& scenario, std::uint64_t seed);
+
+// Saves a failed run below --out, and shows the progress of its reruns. If that
+// fails, prints a warning and returns nullopt.
+std::optional<sim::SavedFinding> SaveWithProgress(
+    const CommonOptions& common, const sim::FinishedRun& run,
+    const std::string& subject, std::optional<std::uint64_t> reruns);
+
+// What a command adds to the verdict of its run.
+struct Conclusion {
+  std::string subject;  // the scenario's path
+  std::string replay;   // the command that repeats the run
+  bool save = false;    // save a failure, with its causes
+  bool find_causes = false;
+  std::string saved{};  // the directory in which it is saved already
+};
 
 // Prints the run, and writes the files of --html, --perfetto and --history.
-// `remark` goes before the last lines, unless the output is JSON. Returns the
-// exit code.
+// Returns the exit code.
 int ConcludeRun(const CommonOptions& common, const RunOptionsCli& options,
-                const sim::PrintedRun& run, Slice remark);
+                const sim::FinishedRun& run, const Conclusion& conclusion);
 
 }  // namespace wringer::cli
 

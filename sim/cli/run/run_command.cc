@@ -1,21 +1,9 @@
 // wringer run: executes one run, prints its verdict and the reasons, and saves
 // failing runs.
-#include <string>
-
-#include "absl/strings/str_cat.h"
-#include "sim/triage/worker_pool.h"
 #include "sim/cli/commands.h"
-#include "sim/explain/finding.h"
-#include "sim/cli/investigate.h"
 #include "sim/cli/run/guest_debugging.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
-#include "sim/cli/terminal.h"
-#include "sim/explain/failure.h"
-#include "sim/explain/report/print_run.h"
-#include "sim/harness/run.h"
-#include "sim/harness/system/runs_on_host.h"
-#include "sim/verdict/judge.h"
 
 namespace wringer::cli {
 
@@ -25,48 +13,24 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
   if (!chosen) return sim::kUsage;
   if (!options.expect) {
     chosen->scenario.expect = {};
+    const bool generated = chosen->scenario.source.generated;
     chosen->scenario.source = {};
+    chosen->scenario.source.generated = generated;
   }
   const auto& [scenario, seed, subject] = *chosen;
+  if (options.twice) return CompareTwoRuns(common, subject, scenario, seed);
   auto run = PrepareRun(common, "run", options, scenario, seed);
   if (!run || !AddGuestDebugging(common, options, scenario, &*run, nullptr)) {
     return sim::kUsage;
   }
   OutRunHead(common, subject, scenario, seed);
-  const std::int64_t began = sim::HostNanos();
-  const auto result = RunWithProgress(common, scenario, *run);
-  if (!result.ok()) return PrintError(result.status().message());
-  const sim::Verdict verdict = Judge(scenario, *result);
-  const std::int64_t real_ns = sim::HostNanos() - began;
-  std::string replay = run->replay_line;
-  std::string saved;
-  std::optional<sim::Causes> causes;
-  const bool failed = !verdict.passed() && FailureOf(verdict).happened() &&
-                      !options.until && result->end != sim::RunEnd::kWallLimit;
-  if (failed && options.keep) {
-    const sim::JudgedRun judged{scenario, *result, verdict};
-    causes = Investigate(judged, options.cause_runs);
-    const absl::Status kept =
-        KeepRun(common, judged, *causes, StyleFor(common, 1), &replay, &saved);
-    // If the run cannot be saved, still report its failure.
-    if (!kept.ok()) Err(absl::StrCat("warning: ", kept.message(), "\n"));
-  } else if (failed && !common.json && sim::HostSystemOf(scenario) != nullptr) {
-    sim::RunOptions plain;
-    plain.seed = seed;
-    const auto again = sim::Run(scenario, plain);
-    const bool same = again.ok() && again->digest == result->digest;
-    saved = "\n" + ReplayText(scenario, seed, same, StyleFor(common, 1));
-  }
-  const sim::PrintedRun printed{scenario,
-                                *result,
-                                verdict,
-                                subject,
-                                replay,
-                                real_ns,
-                                options.ledger,
-                                common.verbose > 0,
-                                causes ? &*causes : nullptr};
-  return ConcludeRun(common, options, printed, saved);
+  const std::optional<sim::FinishedRun> finished =
+      RunWithProgress(common, scenario, *run);
+  if (!finished) return sim::kUsage;
+  return ConcludeRun(common, options, *finished,
+                     {.subject = subject,
+                      .replay = run->replay_line,
+                      .save = options.keep && !options.until});
 }
 
 }  // namespace wringer::cli

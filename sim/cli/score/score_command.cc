@@ -15,15 +15,15 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/base/suggest.h"
-#include "sim/campaign/fingerprint.h"
+#include "sim/campaign/run_and_judge.h"
 #include "sim/campaign/score/score_board.h"
 #include "sim/campaign/sweep/host.h"
-#include "sim/triage/worker_pool.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/score/score_text.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/campaign/run_and_judge.h"
+#include "sim/triage/signature.h"
+#include "sim/triage/worker_pool.h"
 
 namespace wringer::cli {
 namespace {
@@ -219,7 +219,7 @@ class Score {
     }
     sim::RunRecord record;
     record.verdict = sim::RunVerdict::kFailed;
-    record.violation = sim::DeathOf(result).signature.violation;
+    record.signature = sim::SignatureOf(result);
     return record;
   }
 

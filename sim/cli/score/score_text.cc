@@ -55,7 +55,7 @@ std::string CleanText(const sim::ScoreBoard& board,
   absl::StrAppend(&text, "\n");
   for (const sim::RunRecord& alarm : alarms) {
     const sim::SwarmFlags swarm{.on = true, .feature = board.feature()};
-    absl::StrAppend(&text, "    ", alarm.violation, "  ",
+    absl::StrAppend(&text, "    ", alarm.signature.rule, "  ",
                     RunLine("run", swarm, "", alarm.seed,
                             WithModel(settings, alarm.scenario)),
                     "\n");
@@ -133,7 +133,7 @@ std::string ScoreJson(const sim::ScoreBoard& board, bool passed,
   for (const sim::RunRecord& alarm : board.FalseAlarms()) {
     json.Object().Field("model", Shown(alarm.scenario));
     json.Field("seed", sim::SeedText(alarm.seed));
-    json.Field("check", alarm.violation).End();
+    json.Field("check", alarm.signature.rule).End();
   }
   json.End().End();
   return out;

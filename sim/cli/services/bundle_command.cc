@@ -6,9 +6,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "engine/settings/codecs.h"
-#include "sim/triage/capsule.h"
-#include "sim/triage/files.h"
-#include "sim/explain/finding.h"
+#include "sim/cli/failure_reference.h"
 #include "sim/cli/load.h"
 #include "sim/cli/services.h"
 #include "sim/cli/terminal.h"
@@ -18,6 +16,9 @@
 #include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/systems/programs/containers.h"
+#include "sim/triage/capsule.h"
+#include "sim/triage/files.h"
+#include "sim/triage/rerun.h"
 
 namespace wringer::cli {
 namespace {
@@ -36,11 +37,11 @@ absl::StatusOr<sim::RunResult> RepeatCapsule(const sim::Scenario& capsule,
   sim::RunOptions options;
   options.seed = *capsule.seed;
   if (audit) sim::HostSystemOf(capsule)->RecordCalls(&options);
-  WR_ASSIGN_OR_RETURN(sim::RunResult result, sim::Run(capsule, options));
-  if (sim::FirstDifference(trail, result, /*partial=*/false)) {
+  WR_ASSIGN_OR_RETURN(sim::FinishedRun run, sim::RunOnce(capsule, options));
+  if (sim::FirstDifference(trail, run.result, /*partial=*/false)) {
     return absl::AbortedError("the run does not match the capsule");
   }
-  return result;
+  return std::move(run.result);
 }
 
 // The system's programs and libraries are only counted, unless `verbose`.
@@ -147,7 +148,8 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
         absl::StrCat("\"", options.finding, "\" is already a bundle"),
         "specify a finding, such as results/latest");
   }
-  const std::optional<std::string> file = CapsuleNamed(common, options.finding);
+  const std::optional<std::string> file =
+      FileOfFailure(common, options.finding);
   if (!file) return sim::kUsage;
   std::optional<sim::Scenario> capsule = LoadOrPrintError(common, *file, {});
   if (!capsule) return sim::kUsage;

@@ -8,13 +8,13 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
 #include "engine/posix/subprocess.h"
-#include "sim/triage/files.h"
 #include "sim/cli/services.h"
 #include "sim/cli/start/start_date.h"
 #include "sim/cli/terminal.h"
 #include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/systems/programs/compose/compose.h"
+#include "sim/triage/files.h"
 
 namespace wringer::cli {
 namespace {

@@ -11,11 +11,11 @@
 #include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "engine/base/suggest.h"
-#include "sim/triage/files.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/start/embedded_files.h"
 #include "sim/cli/start/start_date.h"
 #include "sim/cli/terminal.h"
+#include "sim/triage/files.h"
 
 namespace wringer::cli {
 namespace {

@@ -1,0 +1,89 @@
+#include "sim/cli/failure_reference.h"
+
+#include <filesystem>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "sim/campaign/results_dir.h"
+#include "sim/cli/terminal.h"
+#include "sim/explain/finding.h"
+
+namespace wringer::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The directories below `results`/findings that have a capsule.
+std::set<fs::path> FindingsIn(const fs::path& results) {
+  std::set<fs::path> folders;
+  std::error_code error;
+  for (fs::directory_iterator it(results / "findings", error), end;
+       !error && it != end; it.increment(error)) {
+    std::error_code ignored;
+    if (fs::exists(it->path() / sim::kCapsuleFile, ignored))
+      folders.insert(it->path());
+  }
+  return folders;
+}
+
+std::string FindingNames(const std::set<fs::path>& findings) {
+  std::vector<std::string> names;
+  for (const fs::path& one : findings) names.push_back(one.filename().string());
+  return absl::StrJoin(names, ", ");
+}
+
+}  // namespace
+
+std::optional<std::string> FileOfFailure(const CommonOptions& common,
+                                         const std::string& name) {
+  std::error_code error;
+  if (name.empty()) return name;
+  const fs::path path(name);
+  if (fs::exists(path / sim::kCapsuleFile, error))
+    return (path / sim::kCapsuleFile).string();
+  if (fs::exists(path, error)) {
+    const std::set<fs::path> folders = FindingsIn(path);
+    if (folders.empty()) return name;
+    if (folders.size() == 1)
+      return (*folders.begin() / sim::kCapsuleFile).string();
+    PrintError(absl::StrCat(name, " has ", folders.size(), " failures"),
+               "specify one of: " + FindingNames(folders));
+    return std::nullopt;
+  }
+  // Two commands may have started in the same second.
+  std::vector<std::string> all = sim::ListResults(common.out);
+  all.insert(all.begin(), sim::ResolvedResults(common.out + "/latest"));
+  for (const std::string& results : all) {
+    for (const fs::path& folder : FindingsIn(results)) {
+      const std::string own = folder.filename().string();
+      if (own == name || own.ends_with("-" + name)) {
+        return (folder / sim::kCapsuleFile).string();
+      }
+    }
+  }
+  // Only the name of a failure has neither a directory nor an extension.
+  if (name.find_first_of("./") != std::string::npos) return name;
+  const std::set<fs::path> latest = FindingsIn(fs::path(common.out) / "latest");
+  PrintError(
+      absl::StrCat("\"", name, "\" is neither a file nor a saved failure"),
+      latest.empty()
+          ? absl::StrCat("to list the saved failures: ls ",
+                         ShellQuoted(common.out), "/*/findings")
+          : "failures in the latest results: " + FindingNames(latest));
+  return std::nullopt;
+}
+
+std::string FailureReference(const CommonOptions& common,
+                             const std::string& name,
+                             const std::string& directory) {
+  return common.has_out ? ShellQuoted(directory) : name;
+}
+
+std::string ReplayLine(const CommonOptions& common, const std::string& name,
+                       const std::string& directory) {
+  return absl::StrCat(sim::ProgramName(), " replay ",
+                      FailureReference(common, name, directory));
+}
+
+}  // namespace wringer::cli

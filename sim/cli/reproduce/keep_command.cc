@@ -1,0 +1,44 @@
+// wringer keep: writes a failure as a scenario file, to be committed.
+#include "absl/strings/str_cat.h"
+#include "reports/history/json_writer.h"
+#include "sim/campaign/sweep/kept_failures.h"
+#include "sim/cli/commands.h"
+#include "sim/cli/load.h"
+#include "sim/cli/terminal.h"
+
+namespace wringer::cli {
+
+int KeepFailure(const CommonOptions& common, const KeepOptions& options) {
+  auto scenario = LoadOrPrintError(common, options.scenario, options.settings);
+  if (!scenario) return sim::kUsage;
+  if (scenario->capsule && (options.seed || !options.settings.empty())) {
+    return PrintError("a saved failure is kept as it is",
+                      "omit --seed and --set, or edit the kept file");
+  }
+  scenario->seed = ChooseSeed(options.seed, *scenario);
+  const auto files = sim::KeepFailure(
+      {options.scenario, *scenario, options.known, options.output});
+  if (absl::IsUnavailable(files.status())) return FailTool(files.status());
+  if (!files.ok()) return PrintError(files.status().message());
+  if (common.json) {
+    std::string json;
+    reports::JsonWriter(&json)
+        .Object()
+        .Field("format", "wringer-keep-1")
+        .Field("files", *files)
+        .Field("known", options.known)
+        .End();
+    Out(json + "\n");
+    return sim::kHeld;
+  }
+  for (const std::string& file : *files)
+    Out(absl::StrCat("Wrote ", file, "\n"));
+  if (!options.output.empty() || common.quiet) return sim::kHeld;
+  Out(options.known ? "Fill in known.reason, check known.match, and commit it. "
+                      "`fuzz` and `sweep` then accept\nthe runs that match.\n"
+                    : "Commit it. `fuzz` and `sweep` then run it first, and "
+                      "fail until the bug is fixed.\n");
+  return sim::kHeld;
+}
+
+}  // namespace wringer::cli
