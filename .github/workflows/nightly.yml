@@ -46,4 +46,6 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: swarm-findings
-          path: results/*/findings
+          path: |
+            results/latest/report.html
+            results/latest/findings/

@@ -1,12 +1,12 @@
 # Wringer in continuous integration, by the repository's own scripts.
 #
 #   pull request, push   every test; is this build fit to judge; three minutes of
-#                        the seeds that belong to the commit. Fails on what the
-#                        last push to the main branch did not show.
-#   every night          four hours of seeds nobody has tried, with the tuned build
+#                        the seeds that belong to the commit. Any failure fails the
+#                        job, unless a committed file declares it as known.
+#   every night          four hours of seeds nobody has tried
 #
 # Exit codes of `wringer sweep`: 1 a finding, 3 not deterministic, 4 nothing
-# proven, 5 the tool failed, 6 a fault without effect or a mark never reached.
+# proven, 5 the tool failed.
 name: wringer
 
 on:
@@ -69,61 +69,22 @@ jobs:
       - name: Doctor
         run: scripts/wringer doctor
 
-      # What failed before this change, if the main branch ever swept.
-      - name: Baseline
-        uses: actions/cache/restore@v4
-        with:
-          path: .wringer/baseline
-          key: wringer-baseline-${{ github.sha }}
-          restore-keys: wringer-baseline-
-
       - name: Sweep
         env:
           DURATION: ${{ github.event_name == 'schedule' && '4h' ||
             inputs.duration || '3min' }}
           EVENT: ${{ github.event_name }}
         run: |
-          baseline=.wringer/baseline/findings.json
-          # A second attempt of a push restores the findings of the first one.
-          # It must use the same baseline as the first one, or it would pass.
-          if [ "$EVENT" = push ] && [ -e .wringer/baseline/commit ] &&
-             [ "$(cat .wringer/baseline/commit)" = "$(git rev-parse HEAD)" ]; then
-            baseline=.wringer/baseline/before.json
-          fi
-          set --
-          if [ -e "$baseline" ]; then
-            set -- --baseline "$baseline"
-          fi
           if [ "$EVENT" = schedule ]; then
             now=$(date +%s)
-            set -- --seeds "${now}000000..${now}999999" "$@"
-            tool=scripts/wringer-tuned
+            set -- --seeds "${now}000000..${now}999999"
           else
-            set -- --seeds-from commit "$@"
-            tool=scripts/wringer
+            set -- --seeds-from commit
           fi
           # The scenarios in programs/ need servers that are not installed here.
           scenarios=$(ls -d scenarios/* | grep -v -e '/programs$' -e '\.md$')
-          "$tool" sweep $scenarios \
+          scripts/wringer sweep $scenarios \
             --for "$DURATION" --github --junit junit.xml "$@"
-
-      - name: Keep this as the next baseline
-        if: always() && github.event_name == 'push'
-        run: |
-          mkdir -p .wringer/baseline
-          if [ -e results/latest/findings.json ]; then
-            if [ -e .wringer/baseline/findings.json ]; then
-              mv .wringer/baseline/findings.json .wringer/baseline/before.json
-            fi
-            cp results/latest/findings.json .wringer/baseline/
-            git rev-parse HEAD > .wringer/baseline/commit
-          fi
-      - name: Save the baseline
-        if: always() && github.event_name == 'push'
-        uses: actions/cache/save@v4
-        with:
-          path: .wringer/baseline
-          key: wringer-baseline-${{ github.sha }}
 
       - name: Keep what was found
         if: failure()
@@ -131,11 +92,11 @@ jobs:
         with:
           name: wringer-findings
           path: |
-            results/*/findings/
-            results/*/findings.json
-            results/*/summary.json
-            results/*/summary.md
-            results/*/invocation.json
+            results/latest/findings/
+            results/latest/report.html
+            results/latest/summary.json
+            results/latest/summary.md
+            results/latest/invocation.json
           if-no-files-found: ignore
       - name: Keep the verdict per scenario
         if: always()

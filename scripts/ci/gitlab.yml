@@ -8,9 +8,7 @@
 #   privileged = true
 wringer:
   image: $CI_REGISTRY_IMAGE/wringer:0.3.0
-  variables: {WRINGER_BRANCH: $CI_COMMIT_BRANCH, WRINGER_MAIN_BRANCH: $CI_DEFAULT_BRANCH}
   script: wringer-ci scenarios/ --for 3min
-  cache: {key: wringer-baseline, paths: [.wringer/baseline], when: always}
   artifacts:
     when: always
     paths: [wringer-findings]

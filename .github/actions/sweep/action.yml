@@ -1,6 +1,6 @@
 # Sweeps the scenarios of another repository (docs/how-to/ci.md).
 name: Wringer sweep
-description: Runs scenarios with many seeds, and fails if it finds failures that do not occur on the main branch.
+description: Runs scenarios with many seeds, and fails on any failure that no committed file declares as known.
 
 inputs:
   scenarios:
@@ -19,7 +19,7 @@ inputs:
     description: Path of your own binary that is built with the Wringer library. If empty, the Wringer release is downloaded
     default: ""
   name:
-    description: Name of the baseline and the artifact. Must be unique for each sweep in a repository
+    description: Name of the artifact. Must be unique for each sweep in a repository
     default: wringer
 
 runs:
@@ -52,13 +52,6 @@ runs:
           "--security-opt apparmor=unconfined --security-opt systempaths=unconfined." \
           "Self-hosted Ubuntu runner: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0"
 
-    - name: Restore the baseline
-      uses: actions/cache/restore@v4
-      with:
-        path: .wringer/baseline
-        key: ${{ inputs.name }}-baseline-${{ github.sha }}
-        restore-keys: ${{ inputs.name }}-baseline-
-
     - name: Sweep
       shell: bash
       env:
@@ -67,19 +60,10 @@ runs:
         SCENARIOS: ${{ inputs.scenarios }}
         DURATION: ${{ inputs.duration }}
         ARGUMENTS: ${{ inputs.arguments }}
-        WRINGER_BRANCH: ${{ github.ref_name }}
-        WRINGER_MAIN_BRANCH: ${{ github.event.repository.default_branch }}
       run: |
         read -ra words <<< "$COMMAND $SCENARIOS $ARGUMENTS"
         WRINGER=${PROGRAM:-$RUNNER_TEMP/wringer/bin/wringer} \
           "$GITHUB_ACTION_PATH/../../../scripts/ci/wringer-ci" "${words[@]}" --for "$DURATION" --github
-
-    - name: Save the baseline
-      if: always() && github.ref_name == github.event.repository.default_branch
-      uses: actions/cache/save@v4
-      with:
-        path: .wringer/baseline
-        key: ${{ inputs.name }}-baseline-${{ github.sha }}-${{ github.run_attempt }}
 
     - name: Upload reports and capsules
       if: always()
