@@ -82,7 +82,7 @@ wringer_layer_test(world "^(${world})$")
 # All that a user's program links. It has nothing of our database.
 wringer_layer_test(
   simulator
-  "^(${world}|engine_posix|engine_posix_calls|reports_.*|sim_(harness|record|black_box|nemesis|workloads|verdict|explain|report|campaign|sweep|compare|score|cli|cli_main|library))$")
+  "^(${world}|engine_posix|engine_posix_calls|reports_.*|sim_(harness|record|black_box|nemesis|workloads|verdict|triage|explain|report|finding|campaign|sweep|compare|score|cli|cli_main|library|library_system))$")
 # The runs of our database call no checker.
 wringer_layer_test(
   sim
@@ -109,7 +109,7 @@ if(NOT WR_SANITIZE)
     get_target_property(type ${library} TYPE)
     if(type STREQUAL "STATIC_LIBRARY" AND library MATCHES "^(engine|sim)_"
        AND NOT library MATCHES
-               "^(sim_(cli|campaign|compare|drivers|image|report|score|sweep|guest(_host|_kernel|_deployment)?$|kv$|kv_doctor|library|maelstrom$|program_check|program_verdict|programs|system|tracer)|engine_deploy$)")
+               "^(sim_(cli|campaign|compare|drivers|finding|image|report|score|sweep|triage|guest(_host|_kernel|_deployment)?$|kv$|kv_doctor|library|maelstrom$|program_check|program_verdict|programs|system|tracer)|engine_deploy$)")
       list(APPEND simulated $<TARGET_FILE:${library}>)
     endif()
   endforeach()

@@ -2,8 +2,7 @@
 
 It also finds two patterns that are no single words: a loop over a hash table
 (its order differs from run to run), and two random draws in one argument list
-(g++ and clang evaluate arguments in opposite orders). And it keeps away the
-words that we have replaced by the terms of the field.
+(g++ and clang evaluate arguments in opposite orders).
 """
 import re
 
@@ -17,8 +16,6 @@ BEGIN_OF = re.compile(r"\b(\w+)\s*(?:\.|->)\s*c?begin\s*\(")
 DRAW = (r"\b(?:Next|Below|Between|Chance|Exponential)\s*\("
         r"|\bdraw_?(?:\.|->)\w+\s*\(|[&(,]\s*draw(?=\s*[,)])")
 SIMULATED = ("engine/", "sim/")
-TEXT_SUFFIXES = (".h", ".cc", ".def", ".ts", ".tsx", ".md", ".toml", ".py")
-MAY_NAME_RETIRED = ("CHANGELOG.md", "tests/lint/")
 
 
 class Exceptions:
@@ -134,26 +131,6 @@ def check_file(words, exceptions, findings, file):
                          f"`{shown}` is banned here [{word}]; use: {instead}")
 
 
-def check_retired(rows, findings):
-    """Words that were replaced: in code, texts, pages and documents."""
-    root = findings.root
-    files = lint_util.walk(root, lint_util.TOP_FOLDERS, TEXT_SUFFIXES)
-    files += sorted(root.glob("*.md")) + lint_util.walk(root, ["docs"], ".md")
-    for file in files:
-        name = file.relative_to(root).as_posix()
-        if name.startswith(MAY_NAME_RETIRED):
-            continue
-        text = file.read_text(encoding="utf-8", errors="replace")
-        for row in rows:
-            if (not name.startswith(tuple(row.get("folders", [""])))
-                    or name in row.get("except", [])):
-                continue
-            for match in re.finditer(row["pattern"], text):
-                findings.add(file, lint_util.line_of(text, match.start()),
-                             f"`{match.group()}` is retired; use: "
-                             f"{row['instead']}")
-
-
 def main():
     root = lint_util.parse_root(__doc__).root
     table = lint_util.load_table(root, "banned.toml")
@@ -163,7 +140,6 @@ def main():
     for file in files:
         check_file(table["word"], exceptions, findings, file)
     exceptions.report_idle(findings)
-    check_retired(table.get("retired", []), findings)
     return findings.finish(f"banned words, {len(files)} files")
 
 

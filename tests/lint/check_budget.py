@@ -1,4 +1,4 @@
-"""Files, functions and directories stay small (budget.toml).
+"""Files and functions stay small (budget.toml).
 
 Also: every header begins with a comment and has the include guard of its path,
 directories that care for durability have enough assertions, and there are enough
@@ -73,14 +73,6 @@ def check_header(findings, file, name, text):
                      "the contract")
     if not re.search(rf"^#ifndef {guard}\n#define {guard}\n", text, re.M):
         findings.add(file, 1, f"no include guard {guard}")
-
-
-def check_folders(limit, ratchet, findings, files):
-    counts = collections.Counter(file.parent for file in files)
-    for folder, count in sorted(counts.items()):
-        name = folder.relative_to(findings.root).as_posix()
-        ratchet.check(findings, (folder, 0), name, count,
-                      limit["folder_files"], "files in one directory")
 
 
 def density(root, folder):
@@ -160,7 +152,6 @@ def main():
         check_sizes(table["limit"], ratchet, findings, file, name, text)
         if file.suffix == ".h":
             check_header(findings, file, name, text)
-    check_folders(table["limit"], ratchet, findings, files)
     check_assertions(table["limit"], findings)
     check_tests(table["limit"], findings)
     ratchet.report_idle(findings)

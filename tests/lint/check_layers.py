@@ -1,8 +1,8 @@
 """The include graph obeys layers.toml: engine looks at env, sim at engine.
 
 Every quoted include is written from the top of the tree and names a file that
-exists; every first-party directory has a row; headers from outside are std, Abseil
-or named in the table.
+exists; the directories of sim/ keep their order, and every other directory has a row;
+headers from outside are std, Abseil or named in the table.
 """
 import re
 
@@ -68,6 +68,19 @@ def check_ours(layers, findings, file, line, includer, path):
                      "tests/lint/layers.toml")
 
 
+def sim_directory(path):
+    """The directory of sim/ that holds `path`, such as "cli"; None if there is none."""
+    words = path.split("/")
+    return words[1] if words[0] == "sim" and len(words) > 2 else None
+
+
+def check_order(order, findings, file, line, includer, path):
+    own, target = sim_directory(includer), sim_directory(path)
+    if own in order and target in order[order.index(own) + 1:]:
+        findings.add(file, line, f'may not include "{path}": sim/{target} comes '
+                     f"after sim/{own} in sim_order of tests/lint/layers.toml")
+
+
 def check_outside(outside, findings, file, line, includer, header):
     """One include with angle brackets."""
     if STANDARD.fullmatch(header) or header.startswith("absl/"):
@@ -99,18 +112,21 @@ def check_file(table, findings, file):
             tuple(f + "/" for f in lint_util.TOP_FOLDERS))
         if kind == '"' and (first_party or not outside_style(header)):
             check_ours(table["layer"], findings, file, line, includer, header)
+            check_order(table["sim_order"], findings, file, line, includer, header)
         else:
             check_outside(table["outside"], findings, file, line, includer,
                           header)
 
 
-def check_rows(layers, findings, files):
-    """Every directory with code has a row that names it or a parent part."""
+def check_rows(table, findings, files):
+    """Every directory with code has a row, or a place in the order of sim/."""
     for folder in sorted({f.parent for f in files}):
         name = folder.relative_to(findings.root).as_posix()
-        row, held_by = row_of(layers, name + "/a_file")
-        # The row of a directory does not apply to its subfolders.
-        if held_by != name and not name.startswith(TEST_FOLDER):
+        row, held_by = row_of(table["layer"], name + "/a_file")
+        if top := sim_directory(name + "/a_file"):
+            if top not in table["sim_order"]:
+                findings.add(folder, 0, "not in sim_order of tests/lint/layers.toml")
+        elif held_by != name and not name.startswith(TEST_FOLDER):
             hint = f" (the nearest is {held_by})" if row else ""
             findings.add(folder, 0, f"no row in tests/lint/layers.toml{hint}")
 
@@ -139,6 +155,8 @@ def check_circles(layers, findings, files):
     edges = {}
     for file in files:
         includer = file.relative_to(findings.root).as_posix()
+        if sim_directory(includer):
+            continue  # check_order rules circles out
         source = row_of(layers, includer)[1]
         for kind, path in INCLUDE.findall(
                 lint_util.strip_comments(lint_util.read(file))):
@@ -158,7 +176,7 @@ def main():
     table = lint_util.load_table(root, "layers.toml")
     findings = lint_util.Findings(root)
     files = lint_util.code_files(root)
-    check_rows(table["layer"], findings, files)
+    check_rows(table, findings, files)
     for file in files:
         check_file(table, findings, file)
     check_circles(table["layer"], findings, files)

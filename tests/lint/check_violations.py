@@ -23,7 +23,7 @@ ROW = re.compile(r'WR_RULE\((\w+), (\w+), "([^"]+)"')
 WAIVER = re.compile(r'WR_WAIVER\(\w+, "([^"]+)"')
 LISTED = re.compile(r'"((?:safety|engine|liveness|expectation|crash)/[a-z-]+)"')
 # These directories write whole ids, such as "safety/lost-ack".
-WHOLE_FOLDERS = ("sim/cli", "sim/campaign", "sim/verdict")
+WHOLE_FOLDERS = ("sim/cli", "sim/campaign", "sim/triage", "sim/verdict")
 # These name a rule by its enumerator.
 JUDGE_FOLDERS = ("sim/systems/kv", "sim/systems/library", "sim/harness", "sim/verdict")
 # The text before an id that the code reports, and does not only compare with.
@@ -35,7 +35,7 @@ KIND_FOLDERS = ("reports/check", "reports/exchanges", "reports/transactions", "s
 KIND = re.compile(r'\bkind\s*=\s*"([a-z-]+)"|return\s*\{\s*"([a-z-]+)",'
                   r'|\bDamage\s+\w+\{\s*"([a-z-]+)"')
 KIND_TABLE = re.compile(r'\{"[^"]+",\s*"[a-z-]+",\s*"([a-z-]+)",\s*"Violated')
-RULE = re.compile(r'\bAdd(?:\(|At\(\s*[\w.]+,)\s*[\w.]+,\s*"([a-z-]+)"')
+RULE = re.compile(r'\bAdd(?:\(|At\(\s*[\w.]+,|About\(\s*\{[^{}]*\},)\s*[\w.]+,\s*"([a-z-]+)"')
 
 
 def matches(root, name, pattern):

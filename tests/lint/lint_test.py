@@ -36,7 +36,6 @@ CLEAN = {
 file_lines = 40
 node_lines = 30
 function_lines = 10
-folder_files = 3
 assertions = { "engine/wal" = 50 }
 test_lines = 50
 """,
@@ -120,16 +119,25 @@ class Layers(LintTest):
         self.plant("reports/history/a.h", '"engine/base/a.h"')
         self.expect_finding("layers", "it may see nothing of ours")
 
-    def test_only_sim_cli_looks_at_the_checkers(self):
-        self.tree.write("reports/check/a.h", "")
-        self.tree.write("sim/cli/a.cc", '#include "reports/check/a.h"\n')
-        self.plant("sim/campaign/a.cc", '"reports/check/a.h"')
-        self.expect_finding("layers", "sim/campaign/a.cc:1", "Judge")
+    def test_a_directory_of_sim_includes_only_earlier_ones(self):
+        self.tree.write("sim/triage/shrink/a.h", "")
+        self.tree.write("sim/explain/report/a.h", '#include "sim/triage/shrink/a.h"\n')
+        self.plant("sim/triage/a.cc", '"sim/explain/report/a.h"')
+        self.expect_finding("layers", "sim/triage/a.cc:1", "sim/explain comes after sim/triage")
 
-    def test_explore_may_not_look_at_cli(self):
-        self.tree.write("sim/cli/a.h", "")
-        self.plant("sim/campaign/a.cc", '"sim/cli/a.h"')
-        self.expect_finding("layers", "sim/campaign/a.cc:1")
+    def test_a_new_directory_of_sim_needs_a_place_in_the_order(self):
+        self.tree.write("sim/other/a.h", "")
+        self.expect_finding("layers", "sim/other: ", "sim_order")
+
+    def test_only_its_system_and_its_commands_see_the_database(self):
+        for header in "engine/node/node.h", "sim/systems/kv/run/a.h":
+            self.tree.write(header, "")
+            for path in "sim/systems/kv/cluster/a.cc", "sim/cli/query/a.cc":
+                self.tree.write(path, f'#include "{header}"\n')
+            for path in "sim/systems/programs/a.cc", "sim/cli/campaign/a.cc":
+                self.plant(path, f'"{header}"')
+                self.expect_finding("layers", f"{path}:1")
+                self.tree.write(path, "")
 
     def test_storage_engines_do_not_see_each_other(self):
         self.tree.write("engine/storage/memory/a.h", "")
@@ -165,12 +173,12 @@ class Layers(LintTest):
 
     def test_a_circle_of_folders_is_found(self):
         table = "tests/lint/layers.toml"
-        self.tree.append(table, '[[layer]]\nfolder = "sim/a"\nmay = ["sim/b"]\n'
-                         '[[layer]]\nfolder = "sim/b"\nmay = ["sim/a"]\n')
-        self.tree.write("sim/b/b.h", "")
-        self.tree.write("sim/a/a.h", '#include "sim/b/b.h"\n')
-        self.plant("sim/b/b.cc", '"sim/a/a.h"')
-        self.expect_finding("layers", "sim/a -> sim/b -> sim/a")
+        self.tree.append(table, '[[layer]]\nfolder = "engine/a"\nmay = ["engine/b"]\n'
+                         '[[layer]]\nfolder = "engine/b"\nmay = ["engine/a"]\n')
+        self.tree.write("engine/b/b.h", "")
+        self.tree.write("engine/a/a.h", '#include "engine/b/b.h"\n')
+        self.plant("engine/b/b.cc", '"engine/a/a.h"')
+        self.expect_finding("layers", "engine/a -> engine/b -> engine/a")
 
     def test_an_include_in_a_comment_is_none(self):
         self.tree.append("engine/base/a.cc", '// #include "sim/world/core/x.h"\n')
@@ -213,8 +221,8 @@ class Banned(LintTest):
 
     def test_every_id_of_the_table_has_a_plant(self):
         table = lint_util.load_table(lint_util.HERE.parent.parent, "banned.toml")
-        # The tests below plant these two.
-        elsewhere = {"catch-all", "switched-off-test"}
+        # The tests below plant these.
+        elsewhere = {"catch-all", "own-run", "switched-off-test"}
         self.assertEqual({w["id"] for w in table["word"]} - elsewhere,
                          self.PLANTS.keys() - {"pointer-print", "two-draws",
                                                "hash-iteration"})
@@ -251,9 +259,12 @@ void H() { for (int x : sorted) { Use(clock_->time()); } }
         self.assertEqual(code, 1)
         self.assertIn("[catch-all]", output)
 
-    def test_a_retired_word_is_found_in_a_document(self):
-        self.tree.write("sim/README.md", "The fault excuses the loss.\n")
-        self.expect_finding("banned", "is retired; use: waive")
+    def test_a_command_may_not_make_a_run_by_itself(self):
+        self.tree.write("sim/cli/a.cc", "int Run(const Flags& f) { return Command(f).Run(); }\n")
+        self.expect_clean("banned")
+        for code in "auto r = sim::Run(s, o);", "return Run(*s, o);":
+            self.tree.write("sim/cli/a.cc", code)
+            self.expect_finding("banned", "[own-run]")
 
     def test_an_exception_waives_and_an_idle_one_is_an_error(self):
         self.tree.append("engine/base/a.cc", "std::mutex m;\n")
@@ -298,11 +309,6 @@ class Budget(LintTest):
         self.expect_finding("budget", "delete its row")
         (self.tree.root / "tests/long_test.cc").unlink()
         self.expect_finding("budget", "nothing is called")
-
-    def test_a_crowded_folder_is_found(self):
-        for i in range(4):
-            self.tree.write(f"tests/x/{i}.cc", "")
-        self.expect_finding("budget", "tests/x: 4 files in one directory")
 
     def test_a_header_without_a_comment_is_found(self):
         self.tree.write("engine/base/a.h", HEADER.split("\n", 1)[1])

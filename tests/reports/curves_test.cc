@@ -29,7 +29,7 @@ Sketch WithOutage() {
 // Nodes whose values are 0, except those of n2 from 40 to 60 ms.
 RunReport WithNodes(std::size_t nodes) {
   RunReport run;
-  run.end_ns = kEnd;
+  run.end_ns = run.load_to_ns = kEnd;
   run.lag_unit = "entries";
   run.node_bucket_ns = 20 * Sketch::kMs;
   for (std::size_t i = 1; i <= nodes; ++i) {
@@ -44,8 +44,9 @@ RunReport WithNodes(std::size_t nodes) {
   return run;
 }
 
-std::string TextOf(const Sketch& s, const RunReport& run) {
-  return CurvesText(run, s.history, {.ascii = true});
+std::string TextOf(const Sketch& s, RunReport run) {
+  FillLoad(s.history, &run);
+  return CurvesText(run, /*verbose=*/true, {.ascii = true});
 }
 
 // The line that begins with `name`; empty if there is none.
@@ -139,7 +140,9 @@ TEST(Curves, JsonCountsEachOperationOnceAndHasEveryNode) {
   const Sketch s = WithOutage();
   std::string out;
   JsonWriter json(&out);
-  WriteCurves(WithNodes(9), s.history, &json);
+  RunReport run = WithNodes(9);
+  FillLoad(s.history, &run);
+  WriteCurves(run, &json);
   std::size_t writes = 0;
   const std::size_t from = out.find("\"writes\":[");
   for (std::size_t i = from; out[i] != ']'; ++i) writes += out[i] == '1';

@@ -30,6 +30,8 @@ inline void AddCurves(RunReport* r) {
   r->bucket_ns = r->end_ns / 240 + 1;
   r->buckets.assign(
       240, {.reads = 10, .writes = 5, .p50_ns = 500'000, .p99_ns = 900'000});
+  r->outages = {
+      {.calls = "writes", .from_ns = r->end_ns / 3, .to_ns = r->end_ns / 2}};
   r->pace.assign(120, 100);
   r->pace.resize(240, 50);
   r->node_bucket_ns = r->bucket_ns;
@@ -97,9 +99,10 @@ inline RunReport SampleReport(std::size_t operations) {
   constexpr std::int64_t kEvery = 150'000;  // ns
   RunReport r;
   r.verdict = ReportVerdict::kFail;
-  r.head = absl::StrCat("Raft lost ", kHostile);
+  r.failure = {.id = "safety/lost-ack", .name = "lost-ack-7f3a9c"};
+  r.headline = absl::StrCat("Raft lost ", kHostile);
   r.what = "Client 1 wrote k2 = v1.";
-  r.repro = absl::StrCat("wringer run ", kHostile);
+  r.replay = absl::StrCat("wringer run ", kHostile);
   r.scenario = "sample";
   r.nodes = {"n1", "n2", "n3"};
   r.clients = kClients;

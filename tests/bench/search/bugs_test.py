@@ -20,7 +20,7 @@ MAX_SEEDS = 40
 
 
 def run(name, seed, bug):
-    command = [PROGRAM, "run", SCENARIOS[name], "--seed", str(seed), "--json", "--no-keep", "--cause-runs", "0"]
+    command = [PROGRAM, "run", SCENARIOS[name], "--seed", str(seed), "--json", "--no-keep", "--reruns", "0"]
     result = subprocess.run(command, env={**os.environ, "RAFT_KV_BUG": bug}, stdout=subprocess.PIPE, check=False)
     return json.loads(result.stdout)
 

@@ -65,7 +65,7 @@ test('logs can be searched and filtered, and chosen on the timeline', { skip: no
   assert.match(await shown('out').innerText(), /recovered \d+ keys/);
   await page.getByLabel('Search the logs').fill('');
   assert.equal(await shown('out').count(), all);
-  for (const filter of ['only warnings and errors', 'only lines absent from passing runs']) {
+  for (const filter of ['only warnings and errors', 'only lines that are new since the first fault']) {
     await page.getByLabel(filter).check();
     assert.match(await shown('out').innerText(), /checksum mismatch/);
     await page.getByLabel(filter).uncheck();
@@ -197,7 +197,7 @@ test('writes and reads have their own plots, which mark the outages', async () =
     await page.close();
     return outages;
   };
-  assert.match(await outagesOf('failover'), /^none from [\d.]+\ss to [\d.]+\ss$/);
+  assert.match(await outagesOf('failover'), /^no writes for 500 ms from [\d.]+\ss$/);
   assert.equal(await outagesOf('alone'), null);
 });
 

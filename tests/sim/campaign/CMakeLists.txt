@@ -3,30 +3,25 @@ wringer_test(
   SOURCES
     aim_test.cc
     campaign_test.cc
-    capsule_test.cc
-    ddmin_test.cc
-    findings_test.cc
-    materialise_test.cc
+    known_failures_test.cc
     record_test.cc
     results_dir_test.cc
     seed_plan_test.cc
     self_test_test.cc
     part_test.cc
-    shrinker_test.cc
     situations_test.cc
     stream_stability_test.cc
     swarm_settings_test.cc
     swarm_test.cc
+    tally_test.cc
   ALONE
     aim_test.cc
     swarm_settings_test.cc
-    materialise_test.cc
     situations_test.cc
     swarm_test.cc
   DEPS
     sim_kv_doctor sim_campaign sim_sweep
     sim_scenario
-    SQLite::SQLite3
   LABEL sim)
 wringer_split_test(sim_campaign_test sim_campaign_swarm_test
                    StreamStability.*:Swarm.TheDumped*:Swarm.EveryDrawn*)

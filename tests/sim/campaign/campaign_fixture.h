@@ -23,13 +23,10 @@ inline RunRecord SampleRecord(std::uint64_t seed) {
   record.seed = seed;
   record.build = "0.1.0 test";
   record.verdict = RunVerdict::kFailed;
-  record.violation = "safety/lost-ack";
-  record.fingerprint = "7f3a9c";
-  record.rule = "oracle promise";
-  record.role = "leader";
-  record.phase = "serving";
-  record.message = "panic: a";
-  record.circumstance = "log: b";
+  record.signature = {"liveness/halt", 1,   "SIGABRT", "a < b",
+                      "panic: c",      "d", "e"};
+  record.also = {{.rule = "safety/lost-ack", .fate = "kept"}};
+  record.known = {"kept/a.toml"};
   record.severity = 3;
   record.assertions = {{"always: c", 1}};
   record.violated = {"always: c"};

@@ -21,9 +21,9 @@ endforeach()
 
 # Two runs of the same seed are equal.
 foreach(name smoke/three_nodes gallery/async-failover gallery/sync-failover)
-  add_test(NAME verify/${name}
-           COMMAND wringer verify ${CMAKE_SOURCE_DIR}/scenarios/${name}.toml)
-  set_tests_properties(verify/${name} PROPERTIES LABELS sim)
+  add_test(NAME twice/${name}
+           COMMAND wringer run --twice ${CMAKE_SOURCE_DIR}/scenarios/${name}.toml)
+  set_tests_properties(twice/${name} PROPERTIES LABELS sim)
 endforeach()
 
 # wringer_cli_test(NAME [NEEDS_GUESTS]) adds a Python test. One that starts
@@ -49,6 +49,7 @@ endfunction()
 # configures this folder, but must work without python3.
 foreach(
   name
+  agreement
   cli
   cases
   causes
@@ -75,6 +76,7 @@ foreach(
   score
   sweep
   parts
+  keep
   kill
   labs
   tools
@@ -89,8 +91,12 @@ foreach(name programs program_guides services images isolation collections searc
   wringer_cli_test(${name} NEEDS_GUESTS)
 endforeach()
 
+# It reads tests/testdata/known.
+wringer_cli_test(known_programs NEEDS_GUESTS)
 wringer_cli_test(lifecycle NEEDS_GUESTS)
 wringer_cli_test(runtimes NEEDS_GUESTS)
+# It reads tests/testdata/triage.
+wringer_cli_test(signatures NEEDS_GUESTS)
 
 # Sanitizers change the system calls of a guest, and make each start slow.
 if(NOT WR_SANITIZE)
@@ -105,7 +111,6 @@ wringer_test(
     shrink_text_test.cc
     sweep_functions_test.cc
     sweep_outcome_test.cc
-    wall_limit_test.cc
   DEPS
     sim_kv sim_cli_tools
     sim_cli_compare

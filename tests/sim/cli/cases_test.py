@@ -30,7 +30,7 @@ class Cases(unittest.TestCase):
     def judge(self, path):
         with open(path, encoding="utf-8") as file:
             text = file.read()
-        done = wringer("run", path, "--no-keep", "--ledger",
+        done = wringer("run", path, "--no-keep", "-v",
                        *remarks(text, "with"))
         # Long lines are wrapped, so compare words and ignore line breaks.
         out = " ".join((done.stdout + done.stderr).split())
@@ -61,36 +61,6 @@ timeline = [{{ id = "p", at = "500ms", do = "power-loss", node = "n1", for = "10
 
 
 class Sweeps(test_util.InScratch):
-    def test_a_kind_is_new_in_a_scenario_that_did_not_show_it(self):
-        a = self.write("a.toml", FAILS.format(name="a", sync="none"))
-        b = self.write("b.toml", FAILS.format(name="b", sync="every"))
-        self.assertEqual(self.sweep(a, b, "--seeds", "1..2").returncode, 1)
-        baseline = os.path.realpath(self.latest())
-        again = ["--seeds", "1..2", "--baseline", baseline]
-        done = self.sweep(a, b, *again)
-        self.assertEqual(done.returncode, 0, done.stdout)
-        self.write("b.toml", FAILS.format(name="b", sync="none"))
-        done = self.sweep(a, b, *again)
-        self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertIn("1 new, 1 ongoing, 0 gone", done.stdout)
-        self.assertEqual(done.stdout.count("capsule.toml"), 2, done.stdout)
-        # Both are in the next baseline.
-        baseline = os.path.realpath(self.latest())
-        done = self.sweep(a, b, "--seeds", "1..2", "--baseline", baseline)
-        self.assertEqual(done.returncode, 0, done.stdout)
-
-    def test_a_known_failure_hides_no_further_violation(self):
-        a = self.write("a.toml", FAILS.format(name="a", sync="every"))
-        words = [a, "--seeds", "1..2", *test_util.MUTANT, "--set", "disk.device=hdd-7200"]
-        self.assertEqual(self.sweep(*words).returncode, 1)
-        with open(self.latest("findings.json"), encoding="utf-8") as file:
-            known = file.read()
-        for also, code in ((r"\g<0>", 0), (',"also":[]', 1), ("", 0)):
-            baseline = self.write("known.json", re.sub(r',"also":\[.*?\]', also, known))
-            done = self.sweep(*words, "--baseline", baseline)
-            self.assertEqual(done.returncode, code, done.stdout)
-            self.assertEqual("now also safety/" in done.stdout, code == 1, done.stdout)
-
     def test_missing_records_of_an_ended_part_are_no_pass(self):
         self.sweep(self.tiny, "--seeds", "1..4", "--for", "10min", "--runs", "0")
         for part in ("1/2", "2/2"):
@@ -147,11 +117,11 @@ class Capsules(test_util.InScratch):
     def test_a_capsule_knows_whether_it_is_whole(self):
         failing = self.write("a.toml", FAILS.format(name="a", sync="none"))
         done = wringer("run", failing, "--out", self.results)
-        capsule = re.search(r"replay (\S+capsule\.toml)", done.stdout)[1]
+        capsule = re.search(r"Repeat +\S+ replay (\S+)", done.stdout)[1] + "/capsule.toml"
         self.assertEqual(wringer("replay", capsule).returncode, 1)
         with open(capsule, encoding="utf-8") as file:
             text = file.read()
-        cut = self.write("cut.toml", text[:text.index("[faults]")])
+        cut = self.write("capsule.toml", text[:text.index("[faults]")])
         done = wringer("replay", cut)
         self.assertEqual(done.returncode, 2, done.stdout)
         self.assertIn("has no [capsule]", done.stderr)

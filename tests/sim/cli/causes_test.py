@@ -40,11 +40,11 @@ faults.timeline = [
 
 
 def explain(*words):
-    return json.loads(test_util.wringer("explain", *words, "--json").stdout)
+    return json.loads(test_util.wringer("replay", *words, "--json").stdout)["failure"]
 
 
-def faults(told, need):
-    return [fault["id"] for fault in told["faults"] if fault["need"] == need]
+def prevented_by(told):
+    return [one["settings"] for one in told["preventions"]]
 
 
 def violations(*words):
@@ -68,83 +68,83 @@ class Causes(test_util.InScratch):
         data = data_of(page)
         self.assertEqual([data["faults"][step["fault"]]["id"]
                           for step in data["stories"][0]["steps"] if "fault" in step], ["power"])
-        self.assertIn("Needed fault: n1 loses power at 0.400 s.", page)
+        self.assertIn("1 of the 5 faults (n1 loses power at 0.400 s)", page)
         self.assertIn("1 of the 5 faults that fired is enough", page)
         self.assertRegex(page, "Other faults at that time:</b> [^<]*network")
 
     def test_needed_faults_are_enough_and_none_can_be_left_out(self):
         path = "scenarios/mutants/raft_wiped_node_votes.toml"
         told = explain(path)
-        needed = set(faults(told, "needed"))
+        needed = set(told["needed_faults"])
         self.assertGreater(len(needed), 1)
         self.assertIn(told["violation"], violations(self.with_only(path, needed)))
         for one in needed:
             self.assertNotIn(told["violation"], violations(self.with_only(path, needed - {one})))
 
     def test_the_last_faults_before_a_violation_are_not_blamed(self):
-        told = explain(CASES + "the-needed-fault-is-not-among-the-last.toml")
-        blamed = faults(told, "needed") + faults(told, "suspected")
-        self.assertLessEqual(told["cause_runs"], 30)
-        last = [fault["id"] for fault in told["faults"][-3:]]
-        self.assertTrue(faults(told, "needed"))
-        self.assertFalse(set(last) & set(blamed))
-        self.assertLess(len(blamed), len(told["faults"]) / 2)
+        done = test_util.wringer("replay", CASES + "the-needed-fault-is-not-among-the-last.toml", "--json")
+        doc = json.loads(done.stdout)
+        told = doc["failure"]
+        fired = [row["id"] for row in sorted(doc["ledger"], key=lambda row: row["fired_ns"])
+                 if row["verdict"] == "effective" and row["fired_ns"] <= told["to_ns"]]
+        blamed = told["needed_faults"] + told["suspected_faults"]
+        self.assertTrue(told["needed_faults"])
+        self.assertFalse(set(fired[-3:]) & set(blamed))
+        self.assertLess(len(blamed), len(fired) / 2)
 
     def test_the_latest_of_many_faults_is_tried_first(self):
         early = "".join(f'{{ at = "{10 * i}ms", do = "slow-cpu", node = "n1", factor = 2, for = "5ms" }},\n' for i in range(1, 30))
         many = self.write("many.toml", UNSYNCED.replace("faults.timeline = [\n", "faults.timeline = [\n" + early))
-        self.assertEqual(faults(explain(many, "--cause-runs", "8"), "needed"), ["power"])
+        self.assertEqual(explain(many, "--reruns", "8")["needed_faults"], ["power"])
 
     def test_a_short_outage_does_not_stand_for_a_long_one(self):
         told = explain(CASES + "the-witness-elects-nobody.toml")
-        self.assertLessEqual({"slow", "die"}, set(faults(told, "needed")))
+        self.assertLessEqual({"slow", "die"}, set(told["needed_faults"]))
 
     def test_a_bug_that_needs_no_fault_blames_none(self):
         page = page_of(self.unsynced, "--set", "wal.sync=group", *test_util.MUTANT)[1]
-        self.assertIn("No fault is needed.", page)
+        self.assertIn("Needs:</b> no fault", page)
         self.assertIn("The run passes without its planted bug.", page)
 
     def test_a_report_says_that_its_budget_ended(self):
-        told = explain(self.unsynced, "--cause-runs", "1")
-        self.assertEqual((told["cause_runs"], faults(told, "needed")), (1, []))
-        self.assertIn("power", faults(told, "suspected"))
-        page = page_of(self.unsynced, "--cause-runs", "1")[1]
-        self.assertIn("Suspected faults:", page)
+        told = explain(self.unsynced, "--reruns", "1")
+        self.assertEqual((told["reruns"], told["needed_faults"]), (1, []))
+        self.assertIn("power", told["suspected_faults"])
+        page = page_of(self.unsynced, "--reruns", "1")[1]
+        self.assertIn("Suspected fault, named", page)
         self.assertIn("The budget ran out", page)
 
     def test_what_prevents_a_failure_does_so(self):
         for path, setting in ((self.unsynced, "wal.sync"),
                               (CASES + "deleted-rows-come-back.toml", "gc_grace")):
             told = explain(path)
-            changes = " ".join(told["prevented_by"])
+            changes = " ".join(prevented_by(told))
             self.assertIn(setting, changes)
             self.assertNotIn("disk.device", changes)
-            for change in told["prevented_by"]:
+            for change in prevented_by(told):
                 self.assertNotIn(told["violation"], violations(path, *shlex.split(change)))
 
     def test_less_work_is_no_fix(self):
         told = explain("tests/testdata/triage/less-work-is-no-fix.toml")
-        self.assertEqual(told["prevented_by"], ["--set replication.quorum.w=2"])
+        self.assertEqual(prevented_by(told), ["--set replication.quorum.w=2"])
 
     def test_a_failure_of_our_database_shows_lost_data_and_a_failed_request(self):
         lines = [line for one in explain(self.unsynced)["observations"] for line in one["lines"]]
         self.assertRegex(lines[0], r"n1 +\d+ of \d+ unsynced changes lost, \d+ B, in ")
-        request, = explain(CASES + "the-third-node-receives-a-snapshot.toml", "--cause-runs", "0")["observations"]
+        request, = explain(CASES + "the-third-node-receives-a-snapshot.toml", "--reruns", "0")["observations"]
         self.assertRegex("\n".join(request["lines"]), r"(?s)n1 leader, n2 down.*messages? to n1.*result: ")
 
     def test_a_kept_finding_has_its_causes_and_answers_to_all_its_names(self):
         done = test_util.wringer("run", self.unsynced, "--out", self.results)
-        self.assertIn("Needed fault: n1 loses power", done.stdout)
+        self.assertRegex(done.stdout, "n1 loses power +needed fault")
         folder, = glob.glob(self.latest("findings/*"))
-        with open(folder + "/README.txt", encoding="utf-8") as file:
-            self.assertIn("Needed fault: n1 loses power", file.read())
         name = os.path.basename(folder)
         for given in self.latest(), folder, name, name[-6:]:
-            for command, code in ("replay", 1), ("verify", 0), ("explain", 0):
-                done = test_util.wringer(command, given, "--out", self.results)
-                self.assertEqual((done.returncode, done.stderr), (code, ""), given)
+            done = test_util.wringer("replay", given, "--out", self.results)
+            self.assertEqual((done.returncode, done.stderr), (1, ""), given)
+            self.assertRegex(done.stdout, "n1 loses power +needed fault")
         os.symlink(folder, self.latest("findings/another"))
-        done = test_util.wringer("explain", self.latest())
+        done = test_util.wringer("replay", self.latest())
         self.assertEqual(done.returncode, 2)
         self.assertIn(f"another, {name}", done.stderr)
 

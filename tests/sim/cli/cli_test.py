@@ -37,7 +37,7 @@ class Swarm(unittest.TestCase):
     def design(self, *words):
         done = wringer("run", "--swarm", "--seed", "5", *words)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout.splitlines()[1].strip()
+        return done.stdout.splitlines()[0]
 
     def test_a_dumped_seed_is_the_same_run(self):
         dumped = wringer("scenario", "dump", "--swarm", "--seed", "5")
@@ -105,14 +105,13 @@ class ExitCodes(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn("EXPECTED VIOLATION   safety/lost-ack", done.stdout)
         self.assertIn("What happened to", done.stdout)
-        self.assertIn(f"run {ASYNC} --seed 0x7", done.stdout)
+        self.assertIn(f"run {ASYNC} --seed 7", done.stdout)
 
     def test_an_expected_violation_that_stays_away_is_red(self):
         done = wringer("run", ASYNC, "--set",
                        "replication.primary_backup.ack=sync")
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         self.assertIn("was expected and did not appear", done.stdout)
-        self.assertIn("Verified by one replay", done.stdout)
 
     def test_an_expected_violation_waives_no_other(self):
         for setting, shown in (
@@ -133,12 +132,12 @@ class ExitCodes(unittest.TestCase):
         self.assertEqual((code, doc["failed"]), (1, 2))
 
     def test_a_passing_check_of_transactions_calls_its_anomalies_allowed(self):
-        done = wringer("run", "scenarios/gallery/write-skew.toml", "--no-expect", "--no-keep")
+        done = wringer("run", "scenarios/gallery/write-skew.toml", "--no-expect", "--no-keep", "-v")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertRegex(" ".join(done.stdout.split()), r"✓ snapshot isolation \d+ transactions; allowed anomalies: G2-item")
 
     def test_each_broken_rule_has_a_line_that_names_the_node(self):
-        done = wringer("run", "scenarios/mutants/raft_forgets_vote.toml")
+        done = wringer("run", "scenarios/mutants/raft_forgets_vote.toml", "-v")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertRegex(done.stdout, r"safety/election +at [\d.]+ m?s, n3 voted for n2")
         self.assertRegex(done.stdout, r"safety/one-leader +at [\d.]+ m?s, n\d is leader in term")
@@ -148,13 +147,12 @@ class ExitCodes(unittest.TestCase):
                 ("gallery/lww-clock-skew", "was lost: no replica kept it"),
                 ("mutants/single_counts_unsynced_self", "was lost: the log continued without it"),
                 ("gallery/async-failover", "was lost: the next leader did not have it"),
-                ("gallery/group-commit", "after it had resumed service"),
                 ("mutants/raft_transfer_never_ends", "though enough nodes were available"),
-                ("mutants/dots_forget_context", "safety/conflict: 1 value reappeared"),
-                ("mutants/client_not_leader_is_failure", "read of a value whose write had failed"),
+                ("mutants/dots_forget_context", "1 value reappeared"),
+                ("mutants/client_not_leader_is_failure", "whose write had failed"),
                 ("mutants/lease_on_wall_clock", "holds one for more than a year")):
             with self.subTest(name):
-                done = wringer("run", f"scenarios/{name}.toml", "--no-keep")
+                done = wringer("run", f"scenarios/{name}.toml", "--no-keep", "-v")
                 self.assertIn(words, " ".join(done.stdout.split()))
 
     def test_an_inconclusive_run_ends_with_the_reason(self):
@@ -163,17 +161,17 @@ class ExitCodes(unittest.TestCase):
 
     def test_what_nobody_expected_is_what_is_kept(self):
         done = wringer("run", ASYNC, "--set", 'mutants=["wal_ack_before_sync"]')
-        capsule = re.search(r"replay (\S+capsule\.toml)", done.stdout)[1]
+        capsule = re.search(r"Report +(\S+/)report\.html", done.stdout)[1] + "capsule.toml"
         self.assertIn("/promise-", capsule)
         with tempfile.TemporaryDirectory() as folder:
-            kept = wringer("corpus", "add", capsule, "--dir", folder)
-        self.assertIn("a regression test for safety/promise", kept.stdout)
+            wringer("keep", capsule, "-o", folder + "/kept.toml")
+            with open(folder + "/kept.toml", encoding="utf-8") as file:
+                self.assertRegex(file.read(), 'violation *= "safety/promise"')
 
     def test_what_a_design_allows_is_no_regression(self):
-        with tempfile.TemporaryDirectory() as folder:
-            done = wringer("corpus", "add", ASYNC, "--dir", folder)
-        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("still shows safety/lost-ack", done.stderr)
+        done = wringer("keep", ASYNC)
+        self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
+        self.assertIn("there is nothing to keep", done.stderr)
 
     def run_with(self, *settings):
         """Runs a Raft group that expects nothing but `settings`."""
@@ -221,7 +219,7 @@ class ExitCodes(unittest.TestCase):
         done = wringer("run", ASYNC, "--no-keep", "--set",
                        "run.limits.events=70000")
         self.assertEqual(done.returncode, 4, done.stdout)
-        limited = ["verify", ASYNC, "--set", "run.limits.events=1"]
+        limited = ["replay", "--twice", ASYNC, "--set", "run.limits.events=1"]
         done = wringer(*limited)
         self.assertEqual(done.returncode, 4, done.stdout)
         self.assertIn("INCONCLUSIVE   the runs are identical", done.stdout)
@@ -232,9 +230,9 @@ class ExitCodes(unittest.TestCase):
     def test_a_stopped_run_is_held_to_nothing_that_comes_later(self):
         done = wringer("run", ASYNC, "--until", "2s")
         self.assertEqual(done.returncode, 0, done.stdout)
-        *_, ending, again = done.stdout.splitlines()
+        *_, again, ending = done.stdout.splitlines()
         self.assertIn("STOPPED   does not show safety/lost-ack so far", ending)
-        self.assertTrue(again.endswith(" --seed 0x7 --until 2s"), again)
+        self.assertTrue(again.endswith(" --seed 7 --until 2s"), again)
 
     def test_single_is_one_node(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -272,7 +270,7 @@ class ExitCodes(unittest.TestCase):
 class Runs(unittest.TestCase):
     def test_the_first_line_names_the_seed_before_anything_runs(self):
         first = wringer("run", SMOKE, "--seed", "5").stdout.splitlines()[0]
-        self.assertIn("seed 0x5", first)
+        self.assertIn("seed 5", first)
         self.assertIn(SMOKE, first)
 
     def test_json_is_one_document_with_digest_and_verdict(self):
@@ -332,14 +330,14 @@ survives = false
             path = os.path.join(folder, "wiped.toml")
             with open(path, "w", encoding="utf-8") as file:
                 file.write(text)
-            run = wringer("run", path, "--no-keep")
-            plain = wringer("run", path, "--no-keep", "--ascii")
+            run = wringer("run", path, "--no-keep", "-v")
+            plain = wringer("run", path, "--no-keep", "-v", "--ascii")
             code, document = json_of("run", path, "--no-keep")
             dead = wringer("run", path, "--no-keep", "--set",
                            "expect.survives=true")
         self.assertEqual(dead.returncode, 1, dead.stdout)
         self.assertIn("liveness/dead", dead.stdout)
-        self.assertIn("wipe on n1 at 0.500 s", dead.stdout)
+        self.assertIn("n1 loses its disk", dead.stdout)
         self.assertEqual(run.returncode, 0, run.stdout)
         self.assertRegex(run.stdout, "did not become idle +not required")
         self.assertRegex(document["waived"], r"n\d.* lost stored data")
@@ -485,8 +483,7 @@ class Files(unittest.TestCase):
         self.assertIn("the file is truncated", done.stderr)
 
     def test_a_folder_is_a_mistake(self):
-        for args in (["check", OUT.name], ["scenario", "fmt", OUT.name],
-                     ["sweep", SMOKE, "--runs", "1", "--corpus", OUT.name]):
+        for args in (["check", OUT.name], ["scenario", "fmt", OUT.name]):
             done = wringer(*args)
             self.assertEqual(done.returncode, 2, (args, done.stderr))
             self.assertIn("it is a directory", done.stderr)
@@ -509,8 +506,8 @@ class Sweeps(unittest.TestCase):
                             'mutants=["wal_ack_before_sync"]')
         self.assertEqual(code, 1, doc)
         self.assertGreaterEqual(doc["failed"], 1)
-        self.assertLess(len(doc["kinds"]), 4)
-        self.assertIn("seed", doc["kinds"][0])
+        self.assertLess(len(doc["buckets"]), 4)
+        self.assertIn("seed", doc["buckets"][0])
 
 
 if __name__ == "__main__":

@@ -65,9 +65,9 @@ class FirstSteps(InScratch):
     def test_a_listed_mutant_and_a_printed_bucket_are_valid_input(self):
         [listed] = json.loads(self.call(0, "mutants", "ack_before_sync", "--json"))["mutants"]
         said = self.call(1, "sweep", self.tiny, "--mutant", listed["name"], "--seeds", "2")
-        bucket = re.search(r"(\S+)   seen", said)[1]
+        bucket = re.search(r"replay (\S+)", said)[1]
         for name in bucket, f"results/latest/findings/{bucket}":
-            self.assertIn("same verdict", self.call(1, "replay", name))
+            self.assertIn("matches its capsule", self.call(1, "replay", name, "-v"))
 
     def test_a_printed_design_is_valid_input(self):
         self.call(0, "scenario", "check", self.tiny, "--set", "replication.model=primary-backup")

@@ -25,12 +25,12 @@ class Fuzz(test_util.InScratch):
 
     def test_a_written_guarantee_is_judged_for_the_written_design(self):
         text = LOAD + 'replication.primary_backup.ack = "async"\nexpect.lost_acks = 0\n'
-        self.assertIn("safety/lost-ack", self.call(1, "fuzz", text, "--seeds", "40"))
+        self.assertIn("lost-ack-", self.call(1, "fuzz", text, "--seeds", "40"))
         self.call(0, "fuzz", text, "--seeds", "40", "--set", "replication.primary_backup.ack=sync")
 
     def test_a_harmless_step_hides_no_bug(self):
         text = RAFT + 'faults.timeline = [{ at = "1s", do = "pause", node = "n1", for = "10ms" }]\n'
-        self.call(1, "fuzz", text, "--seeds", "40", "--mutant", "wal_ack_before_sync")
+        self.call(1, "fuzz", text, "--seeds", "40", "--mutant", "wal_ack_before_sync", "--reruns", "0")
 
     def test_raft_passes_with_any_step_that_it_survives_alone(self):
         for step in ('do = "crash", node = "leader"', 'do = "wipe", node = "n1", for = "200ms"',
@@ -39,7 +39,7 @@ class Fuzz(test_util.InScratch):
             self.call(0, "fuzz", RAFT + 'faults.timeline = [{ at = "1s", %s }]\n' % step, "--seeds", "12")
 
     def test_one_run_is_made_although_the_time_is_up(self):
-        self.assertIn("1 run in", self.call(0, "fuzz", RAFT, "--for", "1ns", "-j", "1"))
+        self.assertIn("1 run 1 passed", self.call(0, "fuzz", RAFT, "--for", "1ns", "-j", "1"))
 
     def test_the_default_budget_is_a_minute(self):
         command = [test_util.WRINGER, "fuzz", self.write("s.toml", RAFT), "--jsonl", "-j", "1", "--out", self.results]
@@ -64,7 +64,7 @@ faults.timeline = [{ at = "1s", do = "crash", node = "follower" }, { at = "1100m
 expect.write_outage = "100ms"
 """
         for seed in range(1, 9):
-            self.assertIn("2 had an effect", self.call(0, "run", text, "--seed", str(seed)))
+            self.assertIn("2 had an effect", self.call(0, "run", text, "--seed", str(seed), "-v"))
 
     def test_a_command_waits_for_a_leader_unless_it_is_optional(self):
         text = RAFT + 'faults.timeline = [{ at = "0s", do = "membership", action = "remove", node = "n3"%s }]\n'

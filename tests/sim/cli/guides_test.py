@@ -4,7 +4,7 @@ samples.py has the rules. WR_REWRITE=1 renews the sample output in the pages.
 
 Usage: guides_test.py PATH_OF_WRINGER SOURCE_DIR
 """
-import glob
+import json
 import os
 import pathlib
 import re
@@ -101,27 +101,31 @@ class OtherRepositories(WithArchive):
         self.write("scenarios/mine.toml", text)
         self.sh("git add scenarios; git -c user.name=a -c user.email=a@b commit -q --allow-empty -m a")
 
-    def github(self, branch):
+    def github(self):
         action = workflow_file.parse(pathlib.Path(test_util.SOURCE, ACTION).read_text(encoding="utf-8"))
         [step] = [one for one in action["runs"]["steps"] if one["name"] == "Sweep"]
         given = {"PROGRAM": "wringer", "COMMAND": "sweep", "SCENARIOS": "scenarios/", "DURATION": "1h",
-                 "ARGUMENTS": "--runs 2", "WRINGER_BRANCH": branch, "WRINGER_MAIN_BRANCH": "main"}
+                 "ARGUMENTS": "--runs 2"}
         self.assertEqual(set(given), set(step["env"]))
         return self.sh(step["run"], GITHUB_ACTION_PATH=os.path.dirname(f"{test_util.SOURCE}/{ACTION}"),
                        **given).returncode
 
-    def test_only_what_the_main_branch_did_not_show_fails(self):
+    def test_a_failure_fails_every_job_until_a_commit_accepts_it(self):
         self.commit(test_util.TINY)
-        self.assertEqual(self.github("main"), 0)
+        self.assertEqual(self.github(), 0)
         broken = 'seed = 7\nmutants = ["wal_ack_before_sync"]\n' + test_util.TINY
+        for _ in range(2):
+            self.commit(broken)
+            self.assertEqual(self.github(), 1)
+        self.sh("mv wringer-findings downloaded")
+        links = test_util.links_of(self.path("downloaded/index.html"))
+        self.assertEqual({os.path.exists(link) for link in links}, {True})
+        self.sh("mv downloaded wringer-findings")
+        [failure] = json.loads(pathlib.Path(self.path("wringer-findings/summary.json")).read_bytes())["buckets"]
+        self.assertEqual(self.sh(failure["repro"]).returncode, 1)
+        self.assertEqual(self.sh(f"wringer keep {failure['directory']} --known").returncode, 0)
         self.commit(broken)
-        for branch in "topic", "topic", "main", "main", "main":  # later attempts fail, too
-            self.assertEqual(self.github(branch), 1)
-        for name in "junit.xml", "wringer-findings/index.html", "wringer-findings/*/report.html":
-            self.assertTrue(glob.glob(self.path(name)), name)
-        self.assertIn("same verdict", self.sh("wringer replay wringer-findings/*/").stdout)
-        self.commit(broken)
-        self.assertEqual(self.github("topic"), 0)
+        self.assertEqual(self.github(), 0)
 
     def test_the_action_enables_namespaces_only_on_hosted_runners(self):
         action = workflow_file.parse(pathlib.Path(test_util.SOURCE, ACTION).read_text(encoding="utf-8"))
@@ -135,11 +139,10 @@ class OtherRepositories(WithArchive):
     def test_the_job_for_gitlab_leaves_what_it_keeps(self):
         job = pathlib.Path(top, "scripts/ci/gitlab.yml").read_text(encoding="utf-8")
         self.commit(test_util.TINY)
-        done = self.sh(re.search(r"script: (.*)", job)[1] + " --runs 2",
-                       WRINGER_BRANCH="main", WRINGER_MAIN_BRANCH="main")
+        done = self.sh(re.search(r"script: (.*)", job)[1] + " --runs 2")
         self.assertEqual(done.returncode, 0, done.stderr)
         kept = re.findall(r"(?:paths: \[|junit: )([^]}]+)", job)
-        self.assertEqual([os.path.exists(self.path(name)) for name in kept], [True] * 3)
+        self.assertEqual([os.path.exists(self.path(name)) for name in kept], [True] * 2)
 
 
 if __name__ == "__main__":

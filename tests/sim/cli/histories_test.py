@@ -146,7 +146,7 @@ class Histories(test_util.InScratch):
     def test_the_headline_of_the_report_states_the_failure(self):
         history = jepsen_json(("add", 1, 1), ("add", 2, 2), ("read", None, [1, 7]))
         page = self.path("report.html")
-        self.expect(FAIL, history, "--model", "set", "--html", page, says="This is the first of 2 findings")
+        self.expect(FAIL, history, "--model", "set", "--html", page, says="1 more example")
         with open(page, encoding="utf-8") as file:
             self.assertIn("<h1>Check failed: element lost</h1>", file.read())
 

@@ -198,15 +198,15 @@ class Elsewhere(WithImages):
         for name, text in {"main.py": self.MAIN, "settings.py": "", "unread": "a secret", "a": "", "b": ""}.items():
             self.write("ci/app/" + name, text)
         self.write("ci/s.toml", HEAD + guests("api", folders=["{here}/app"], run="python3 -S {here}/app/main.py; " + IDLE))
-        self.assertIn("/project/app/main.py", self.call(1, "run", "s.toml", "--cause-runs", "0", "--out", self.results, cwd=self.path("ci")))
+        self.assertIn("/project/app/main.py", self.call(1, "run", "s.toml", "--reruns", "0", "--out", self.results, cwd=self.path("ci")))
 
     def test_a_copy_of_the_project_replays(self):
         self.fail_in_project()
         os.makedirs(self.path("colleague/src/app"))
         for name in sorted(os.listdir(self.path("ci/app")), reverse=True):
             shutil.copy(self.path("ci/app/" + name), self.path("colleague/src/app"))
-        said = self.call(1, "replay", self.latest(), cwd=self.path("colleague/src"))
-        self.assertIn("same verdict", said)
+        said = self.call(1, "replay", self.latest(), "-v", cwd=self.path("colleague/src"))
+        self.assertIn("matches its capsule", said)
         self.assertNotIn("warning", said)
 
     def test_a_divergence_names_what_differs(self):
@@ -234,8 +234,8 @@ class Elsewhere(WithImages):
         self.assertNotIn("unread", said)
         shutil.rmtree(self.path("ci"))
         shutil.rmtree(self.path("cache"))
-        said = self.call(1, "replay", "b.tar.zst", "--no-keep", "--cause-runs", "0")
-        self.assertIn("and the final digest", said)
+        said = self.call(1, "replay", "b.tar.zst", "-v", "--reruns", "0")
+        self.assertIn("matches its capsule", said)
         self.assertNotIn("warning", said)
         root, = pathlib.Path(self.path("cache")).glob("trees/*/root")
         self.assertEqual((root / "project/app/unread").read_bytes(), bytes(8))
@@ -253,13 +253,13 @@ class Elsewhere(WithImages):
         self.assertIn("the image image.tar is sha256:", self.call(1, "replay", self.latest(), "--no-keep"))
         os.remove(self.path("image.tar"))
         os.remove(self.path("db.conf"))
-        self.assertIn("same verdict", self.call(1, "replay", "b.tar.zst", "--no-keep", "--cause-runs", "0"))
+        self.assertIn("matches its capsule", self.call(1, "replay", "b.tar.zst", "-v", "--reruns", "0"))
         pathlib.Path(self.path("cut")).write_bytes(pathlib.Path(self.path("b.tar.zst")).read_bytes()[:50_000])
         self.assertIn("truncated", self.call(2, "replay", "cut"))
 
     def test_only_findings_of_programs_are_bundled(self):
         self.assertIn("is not a capsule", self.call(2, "bundle", self.tiny))
-        self.call(1, "run", os.path.join(test_util.SOURCE, "scenarios/first.toml"), "--seed", "1", *test_util.MUTANT, "--cause-runs", "0", "--out", self.results)
+        self.call(1, "run", os.path.join(test_util.SOURCE, "scenarios/first.toml"), "--seed", "1", *test_util.MUTANT, "--reruns", "0", "--out", self.results)
         self.assertIn("itself", self.call(2, "bundle", self.latest()))
 
 

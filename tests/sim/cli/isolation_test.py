@@ -44,7 +44,7 @@ class WithCanary(images_test.WithImages):
 
     def attempt(self, text, *more):
         """The verdict does not matter, because a guest may break its own node."""
-        done = test_util.wringer("run", self.write("s.toml", HEAD + text), "--log", "node", "--cause-runs", "0", "--no-keep", *more,
+        done = test_util.wringer("run", self.write("s.toml", HEAD + text), "--log", "node", "--reruns", "0", "--no-keep", *more,
                              cwd=self.folder, env={"WRINGER_CACHE": self.path("cache")})
         self.assertIn(done.returncode, range(3), done.stderr)
         self.assertNotIn(SECRET, done.stdout + done.stderr)
@@ -134,7 +134,7 @@ class Output(WithCanary):
                                 ("start", f"printf '{evil}\\n'; exit 1", {"ready": {"port": 1}}),
                                 ("crash", f"sleep 0.5; n=$(printf '{evil}'); ln -s /bin/sh $n; ./$n -c 'kill -SEGV $$'; " + IDLE, {})):
             scenario = self.write("s.toml", HEAD + guests("db", run=run, **keys) + CHECK)
-            for words in ["run", scenario, "--log", "node", "--no-keep", "--cause-runs", "0"], ["sweep", scenario, "--seeds", "1..1"]:
+            for words in ["run", scenario, "--log", "node", "--no-keep", "--reruns", "0"], ["sweep", scenario, "--seeds", "1..1"]:
                 with self.subTest(name=name, command=words[0]):
                     done = subprocess.run([test_util.WRINGER, *words, "--out", self.results, "--color", "always"],
                                           env=test_util.environment(None), capture_output=True, check=False)

@@ -180,7 +180,7 @@ class KilledRun(InScratch):
             process = self.start("shrink", self.tiny, "--seed", "1", *test_util.MUTANT, "--set",
                                  "run.length=1s", "--no-probe", "-o", self.path("small.toml"))
             if victim == "the first proposal":
-                next(line for line in process.stdout if line.startswith("  start"))
+                next(line for line in process.stdout if line.startswith("  promise-"))
             self.kill_workers(process, 0 if victim == "none" else 1)
             out = process.communicate(timeout=600)[0]
             self.assertEqual(process.returncode, 0, out)

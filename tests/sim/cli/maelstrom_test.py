@@ -150,7 +150,7 @@ class Maelstrom(test_util.InScratch):
         self.assertEqual([(call["kind"], call["outcome"], call["response"].get("value"), call["client"]) for call in calls[:3]],
                          [("write", "ok", None, 1), ("read", "ok", 1, 1), ("read", "ok", 1, 2)])
         self.assertIn("✓ linearizable", self.call(0, "check", self.path("history.json")))
-        self.call(0, "verify", scenario)
+        self.call(0, "replay", "--twice", scenario)
         for setting, words in (
                 ("workload.script.0.do=scan", "lin-kv does not support this operation"),
                 ("workload.script.0.client=2", "unknown client"),
@@ -169,7 +169,7 @@ class Maelstrom(test_util.InScratch):
 
     def test_a_node_must_serve_again_even_if_the_load_saw_too_little_of_it(self):
         judge = f"{test_util.SOURCE}/tests/sim/judge"
-        options = f"{judge}/node.py BUG --folder {judge} -w lin-kv --nodes n1,n2,n3 --time-limit 2 --seed 1 --no-keep --cause-runs 0"
+        options = f"{judge}/node.py BUG --folder {judge} -w lin-kv --nodes n1,n2,n3 --time-limit 2 --seed 1 --no-keep --reruns 0"
         crash = ("--set", 'faults.timeline=[{ at = "50ms", do = "crash", node = "n3", for = "50ms" }]')
         said = self.maelstrom(1, "/usr/bin/python3", options.replace("BUG", "follower-refuses"), *crash)
         self.assertRegex(said, "liveness/not-ready.*n3 fails reads; nodes that serve them: [0-2], versus 3 in a run without faults")
@@ -303,15 +303,15 @@ for line in sys.stdin:
 
     def test_a_finding_has_a_page_and_shrinks(self):
         program = course_mistakes.planted(self.folder, course_mistakes.MISTAKES["no sync"])
-        said = self.maelstrom(1, program, "-w lin-kv --node-count 1 --time-limit 1 --rate 20 --nemesis power-loss --seed 1")
-        self.assertIn("Verified", said)
+        said = self.maelstrom(1, program, "-w lin-kv --node-count 1 --time-limit 1 --rate 20 --nemesis power-loss --seed 1 --reruns 0")
+        self.assertNotIn("NOT DETERMINISTIC", said)
         capsule = glob.glob(self.results + "/**/capsule.toml", recursive=True)[0]
         with open(capsule.replace("capsule.toml", "report.html"), encoding="utf-8") as file:
             page = file.read()
         for part in ("Sequence diagram", "c1 → n0 {&quot;type&quot;:&quot;write&quot;", "fault: power-loss on n0",
                      "Log of n0", "recovered 0 records", 'class="band"'):
             self.assertIn(part, page)
-        self.assertIn("power-loss on n0", self.call(0, "explain", capsule))
+        self.assertIn("n0 loses power", self.call(1, "replay", capsule, "-v", "--reruns", "0"))
         self.assertRegex(self.call(1, "check", capsule.replace("capsule.toml", "history.jsonl")), r"c\d sent `read key")
         self.call(0, "shrink", capsule, "--no-probe", "--for", "15min", "-j", "1", "-o", self.path("small.toml"))
         with open(self.path("small.toml"), encoding="utf-8") as file:

@@ -73,7 +73,7 @@ class Streams(InScratch):
     def test_who_has_json_writes_json(self):
         broken = self.write("broken.toml", "format = 1\nname = 3\n")
         for code, key, args in (
-                (0, "digests", ["verify", self.tiny]),
+                (0, "digests", ["replay", "--twice", self.tiny]),
                 (0, "files", ["scenario", "check", self.tiny]),
                 (2, "files", ["scenario", "check", self.tiny, broken]),
                 (0, "scenarios", ["scenario", "list", "scenarios/smoke"])):
@@ -128,8 +128,8 @@ class Streams(InScratch):
                 pass
             os.close(main)
             self.assertEqual(child.wait(), 0)
-            story = text.decode().partition("Explanation")[2]
-            drawing = story.partition("EXPECTED VIOLATION")[0]
+            # The first line and the commands at the end are never wrapped.
+            drawing = text.decode().partition("\n")[2].partition("Repeat")[0]
             return max(len(line) for line in drawing.splitlines())
 
         self.assertLessEqual(widest(80), 80)
@@ -138,7 +138,7 @@ class Streams(InScratch):
         self.assertLessEqual(widest(300), 100)
 
     def test_an_expected_violation_is_not_called_a_pass(self):
-        for words in ["run", ASYNC, "--cause-runs", "0"], ["sweep", ASYNC, "--seeds", "2", "--out", self.path("out")]:
+        for words in ["run", ASYNC, "--reruns", "0"], ["sweep", ASYNC, "--seeds", "2", "--out", self.path("out")]:
             done = wringer(*words)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertRegex(done.stdout, "(?m)^EXPECTED VIOLATION .*safety/lost-ack")
@@ -180,7 +180,7 @@ class Help(unittest.TestCase):
         self.assertIn("-l seed ", wringer("help", "--completion", "fish").stdout)
         page = wringer("help", "--man").stdout
         for heading in (".SH NAME", ".SS sweep", r".B \-\-seed",
-                        "Usage: wringer corpus", ".SH EXIT STATUS"):
+                        "Usage: wringer keep", ".SH EXIT STATUS"):
             self.assertIn(heading, page)
 
 
@@ -194,7 +194,7 @@ class Documents(unittest.TestCase):
             with open(os.path.join(test_util.SOURCE, page), encoding="utf-8") as file:
                 text += file.read().replace("\\\n", " ")
         lines = re.findall(r"(?m)^(?:\$ )?(?:scripts/)?(wringer .*)$", text)
-        for command in ("run", "verify", "crashcheck", "compare", "sweep"):
+        for command in ("run", "replay", "crashcheck", "compare", "sweep"):
             lines += re.findall(r"(?m)^  (wringer .*)$",
                                 wringer(command, "--help").stdout)
         checked = 0
@@ -264,7 +264,7 @@ class Options(InScratch):
         for args in (["run", "--set", "run.length=100ms", self.tiny],
                      ["run", "--log", "n2,replication", self.tiny],
                      ["run", "--log", "n2", "--log", "replication", self.tiny],
-                     ["verify", "--set", "run.length=100ms", self.tiny],
+                     ["replay", "--twice", "--set", "run.length=100ms", self.tiny],
                      ["sweep", "--runs", "1", "--out", self.results, "--set",
                       "run.length=100ms", self.tiny],
                      ["scenario", "check", "--set", "run.length=1s",
@@ -332,7 +332,7 @@ class WallLimit(InScratch):
     LONG = ["--set", "run.length=1000s", "--set", 'run.limits.wall="300ms"']
 
     def test_a_run_that_takes_too_long_is_inconclusive(self):
-        for command in ("run", "replay", "verify"):
+        for command in ("run", "replay"):
             done = wringer(command, self.tiny, "--seed", "1", *self.LONG)
             self.assertEqual(done.returncode, 4, done.stdout + done.stderr)
             self.assertIn("run.limits.wall", done.stdout)
@@ -430,9 +430,9 @@ class Labs(unittest.TestCase):
 
     def test_an_unknown_bucket_says_how_to_list_buckets(self):
         with tempfile.TemporaryDirectory() as folder:
-            done = wringer("explain", "nope", "--out", "saved", cwd=folder)
+            done = wringer("replay", "nope", "--out", "saved", cwd=folder)
         self.assertEqual(done.returncode, 2)
-        self.assertIn('"nope" is neither a file nor a known failure bucket', done.stderr)
+        self.assertIn('"nope" is neither a file nor a saved failure', done.stderr)
         self.assertIn("ls saved/*/findings", done.stderr)
         self.assertNotIn("init", done.stderr)
 

@@ -143,7 +143,7 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
     def test_a_slow_run_names_the_work_behind_it(self):
         data = data_of(page_of("scenarios/gallery/compaction-stall.toml")[1])
         self.assertTrue(data["works"])
-        self.assertRegex(data["why"], "^n1 stalled writes during a compaction")
+        self.assertRegex(data["what"], "In that time, n1 stalled writes during a compaction")
 
     def test_a_good_run_gives_reasons_to_trust_it(self):
         done, page = page_of("scenarios/smoke/three_nodes.toml")
@@ -155,7 +155,7 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
 
     def test_the_headline_names_damage_that_is_allowed(self):
         data = data_of(page_of(STORIES[0], "--no-expect")[1])
-        self.assertRegex(data["head"], r"lost \d+ of .* which is allowed")
+        self.assertRegex(data["head"], r"lost \d+ of .* permits this")
         self.assertEqual(data["stories"][0]["kind"], "lost-ack")
         self.assertIn("never received the write", data["why"])
         data = data_of(page_of_text(WIPED))
@@ -171,25 +171,26 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
         page = page_of("scenarios/mutants/txn_reads_through_locks.toml", "--no-expect")[1]
         self.assertTrue(data_of(page)["head"].startswith("Raft "))
 
-    def test_explain_names_damage_that_is_allowed(self):
+    def test_the_terminal_names_damage_that_is_allowed(self):
         with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
             file.write(WIPED)
             file.flush()
-            self.assertIn("did not recover: n1, n2, n3 lost",
-                          test_util.wringer("explain", file.name).stdout)
-        with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
-            with open(os.path.join(test_util.SOURCE, STORIES[0]), encoding="utf-8") as source:
-                file.write(source.read().split("\n[expect]")[0])
-            file.flush()
-            self.assertIn("acknowledged writes lost: ",
-                          test_util.wringer("explain", file.name).stdout)
+            self.assertIn("n1, n2, n3 lost", test_util.wringer("run", file.name).stdout)
+        self.assertRegex(test_util.wringer("run", STORIES[0], "--no-expect").stdout.splitlines()[-1],
+                         r"^DATA LOST .* 228 of 8,570 acknowledged writes; the design permits this")
+
+    def test_a_missed_limit_does_not_repeat_its_headline(self):
+        data = data_of(page_of_text(RAFT + 'expect.latency.p99 = "1us"'))
+        measurement = re.search(r"latency .* exceeds", data["head"])[0]
+        for text in data["what"], data["why"], data["stories"][0]["steps"][-1]["text"]:
+            self.assertNotIn(measurement, text)
 
     def test_a_stopped_run_claims_only_what_it_showed(self):
         data = data_of(page_of(STORIES[0], "--until", "1s")[1])
         self.assertIn("did not show safety/lost-ack", data["head"])
         data = data_of(page_of_text(WIPED, "--until", "3900ms"))
         self.assertEqual(data["load"], 3_900_000)
-        self.assertIn("no writes completed for 2.9 s", data["what"])
+        self.assertIn("2.9 s without writes", data["what"])
 
     def test_a_deleted_value_returns(self):
         # With seed 17, the first loss is one that no client can see.

@@ -11,7 +11,6 @@ import json
 import os
 import re
 import signal
-import sqlite3
 import subprocess
 import sys
 import time
@@ -59,9 +58,8 @@ def comparable(doc):
     doc = dict(doc)
     for name in ("environment", "resumed"):
         del doc[name]
-    doc["kinds"] = [{name: value for name, value in kind.items()
-                     if name != "repro"}
-                    for kind in doc["kinds"]]
+    doc["buckets"] = [{name: value for name, value in bucket.items() if name not in ("repro", "directory")}
+                      for bucket in doc["buckets"]]
     return doc
 
 
@@ -74,7 +72,7 @@ class WithFakes(InScratch):
             os.chmod(self.write(f"bin/{name}", text), 0o755)
         self.env = {"PATH": self.path("bin") + ":" + os.environ["PATH"],
                     "LOG": self.path("log")}
-        self.plan = [self.tiny, *MUTANT, *SEEDS]
+        self.plan = [self.tiny, *MUTANT, *SEEDS, "--reruns", "0"]
 
     def local(self):
         """The exit code and result of an equal sweep in one process."""
@@ -86,15 +84,11 @@ class WithFakes(InScratch):
         with open(self.path("log"), encoding="utf-8") as file:
             return file.read().splitlines()
 
-    def indexed(self):
-        with sqlite3.connect(self.latest("index.sqlite")) as index:
-            return index.execute("select count(*) from runs").fetchone()[0]
-
 
 class Sweep(WithFakes):
     def check(self, code, doc):
         self.assertEqual((code, comparable(doc)), self.local())
-        self.assertEqual((code, doc["runs"], self.indexed()), (1, 30, 30))
+        self.assertEqual((code, doc["runs"], len(records(self.latest())[0])), (1, 30, 30))
 
     def test_the_result_is_that_of_one_process(self):
         self.check(*self.sweep_json(*self.plan, "--parts", "3"))

@@ -160,7 +160,7 @@ serve(Client)
 
 class Failures(WithPrograms):
     def test_a_failure_keeps_capsule_logs_and_disks(self):
-        self.assertIn("by one replay: same digest", self.call(1, "run", POWER, "--no-expect"))
+        self.assertNotIn("NOT DETERMINISTIC", self.call(1, "run", POWER, "--no-expect", "--reruns", "0"))
         self.assertIn("Ready to accept connections", self.found("nodes/n1.log").read_text())
         self.assertTrue(self.found("nodes/n1/appendonlydir").is_dir())
         page = self.found("report.html").read_text(encoding="utf-8")
@@ -168,9 +168,9 @@ class Failures(WithPrograms):
             self.assertIn(text, page[page.index('<section id="log">'):])
         capsule = self.found("capsule.toml")
         self.assertIn("/usr/bin/redis-check-rdb", capsule.read_text().split("[host]")[1])
-        self.assertNotIn("warning", self.call(1, "replay", capsule))
-        self.assertIn("syscalls are identical", self.call(0, "verify", capsule))
-        self.assertIn("power-loss on n1", self.call(0, "explain", capsule))
+        self.assertNotIn("warning", self.call(1, "replay", capsule, "--reruns", "0"))
+        self.assertIn("syscalls are identical", self.call(0, "replay", "--twice", capsule))
+        self.assertIn("n1 loses power", self.call(1, "replay", capsule, "-v", "--reruns", "0"))
 
     def test_replay_names_a_file_that_has_changed(self):
         script = self.write("script.sh", "echo WRINGER always false it works; sleep 1000")
@@ -193,7 +193,7 @@ class Failures(WithPrograms):
         self.addCleanup(signal.signal, signal.SIGIO, signal.SIG_DFL)
         text = SHELL + f'folders = ["{self.folder}"]\nrun = "cd {self.folder}; echo WRINGER always false x: $(cat letter gate); sleep 9"\n'
         change_between_runs()
-        self.assertRegex(self.call(3, "verify", self.write("s.toml", text)), r"first .* (\w+)\(.* second .* \1\(")
+        self.assertRegex(self.call(3, "replay", "--twice", self.write("s.toml", text)), r"first .* (\w+)\(.* second .* \1\(")
         change_between_runs()
         self.assertRegex(self.run_text(1, text, "--no-keep"), "NOT DETERMINISTIC")
 
@@ -207,7 +207,7 @@ class Failures(WithPrograms):
     def test_a_server_that_does_not_start_again_leaves_its_data_unchecked(self):
         text = pathlib.Path(test_util.SOURCE, FIRST).read_text().replace(
             '"exec python3 /files/server.py', '"mkdir once && exec python3 /files/server.py')
-        said = self.run_text(1, text.replace('"power-loss"', '"crash"'), "--seed", "1", "--no-keep", "--cause-runs", "0")
+        said = self.run_text(1, text.replace('"power-loss"', '"crash"'), "--seed", "1", "--no-keep", "--reruns", "0")
         self.assertIn("FAIL liveness/halt", said)
         self.assertIn("· durability not checked", said)
         self.assertRegex(said, r"longest outage [\d.]+ (s|min[^w]*) without \w+, starting at 1(\.\d)? s")
@@ -315,9 +315,9 @@ timeline = [{ id = "f", at = "1500ms", do = "power-loss", node = "n1", for = "10
 
     def test_a_new_link_to_a_file_of_the_host_changes_no_call(self):
         path = self.write("s.toml", SHELL + f'folders = ["{self.folder}"]\nrun = "stat {self.tiny} >/dev/null; sleep 9"\n')
-        before = self.call(0, "verify", path)
+        before = self.call(0, "replay", "--twice", path)
         os.link(self.tiny, self.path("backup"))
-        self.assertEqual(self.call(0, "verify", path), before)
+        self.assertEqual(self.call(0, "replay", "--twice", path), before)
 
     def test_every_fault_has_an_effect(self):
         said = self.call(0, "run", "tests/sim/systems/programs/every-fault.toml")

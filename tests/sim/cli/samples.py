@@ -6,7 +6,8 @@ and a line that has only `...` marks omitted lines. A sample with a line that st
 with FAIL or ✗ expects exit code 1, and any other sample expects 0.
 
 The paragraph "Create `FILE`:", "Replace `FILE`:" or "Append to `FILE`:" writes the
-block that follows it. BUCKET stands for the failure bucket of the latest sweep.
+block that follows it. FAILURE stands for the name of a failure that was printed last:
+the one that the sample shows, or else the first.
 
 With WR_REWRITE=1, each stale line is replaced by the most similar line of the
 output, and keeps its `...` where possible. Review the diff afterwards.
@@ -122,7 +123,7 @@ class Reader(test_util.InScratch):
         """Carries out the steps of the page `name`, and checks or renews its samples."""
         path = pathlib.Path(test_util.SOURCE, name)
         page = path.read_text(encoding="utf-8")
-        self.bucket, edits = "", []
+        self.failure, edits = "", []
         for step in steps_of(page):
             if isinstance(step, Write):
                 with open(self.path(step.path), "a" if step.append else "w", encoding="utf-8") as file:
@@ -143,11 +144,11 @@ class Reader(test_util.InScratch):
         for variable, meaning in OUTSIDE_DATA.items():
             if f"${variable}" in step.line and variable not in os.environ:
                 self.skipTest(f"a sample needs outside data: set {variable} to {meaning}")
-        done = self.sh(step.line.replace("scripts/wringer", "wringer").replace("BUCKET", self.bucket))
-        buckets = [line for line in done.stdout.splitlines() if re.search(r"seen \d+x", line)]
-        if buckets:
-            shown = [line for line in buckets if any(matches(one, line) for one in step.sample if one != "...")]
-            self.bucket = re.search(r"(\S+)\s+seen \d+x", (shown or buckets)[0])[1]
+        done = self.sh(step.line.replace("scripts/wringer", "wringer").replace("FAILURE", self.failure))
+        titles = re.findall(r"(?m)^✗ \S+-[0-9a-f]{6} .*", done.stdout)
+        if titles:
+            shown = [line for line in titles if any(matches(one, line) for one in step.sample if one != "...")]
+            self.failure = (shown or titles)[0].split()[1]
         fails = any(line.startswith(("FAIL", "✗")) for line in step.sample)
         self.assertEqual(done.returncode, int(fails), done.stdout + done.stderr)
         sample = renewed(step.sample, done.stdout)

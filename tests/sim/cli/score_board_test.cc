@@ -30,7 +30,7 @@ RunRecord Clean() {
 RunRecord Failing(std::string violation) {
   RunRecord record = Clean();
   record.verdict = RunVerdict::kFailed;
-  record.violation = std::move(violation);
+  record.signature.rule = std::move(violation);
   return record;
 }
 
@@ -87,7 +87,7 @@ TEST(ScoreBoard, AProcessThatDiedReachedTheMutantThatKilledIt) {
     board.AddClean("", 1, Clean());
     RunRecord record;  // the worker died, so there are no counters
     record.verdict = RunVerdict::kFailed;
-    record.violation = death;
+    record.signature.rule = death;
     board.Add(0, 1, record);
     const sim::MutantScore score = board.Of(0);
     EXPECT_EQ(sim::StageName(score), "detected") << death;
@@ -156,7 +156,7 @@ TEST(ScoreBoard, FalseAlarmsAreCleanRunsThatFailed) {
   EXPECT_EQ(board.clean_inconclusive(), 1u);
   const auto alarms = board.FalseAlarms();
   ASSERT_EQ(alarms.size(), 1u);
-  EXPECT_EQ(alarms[0].violation, "liveness/stuck");
+  EXPECT_EQ(alarms[0].signature.rule, "liveness/stuck");
   EXPECT_EQ(alarms[0].scenario, "raft");
   EXPECT_EQ(alarms[0].seed, 1u);
 }

@@ -70,7 +70,7 @@ class Scenarios(test_util.InScratch):
         return " ".join((done.stdout + done.stderr).split())
 
     def run_with(self, code, faults, *words, more=""):
-        return self.call(code, "run", self.scenario(faults, more), "--seed", "1", "--no-keep", "--cause-runs", "0",
+        return self.call(code, "run", self.scenario(faults, more), "--seed", "1", "--no-keep", "--reruns", "0",
                          "--ledger", *words)
 
     def drawn(self, scenario, seed, *words):
@@ -155,7 +155,7 @@ class Swarm(Scenarios):
     def sweep(self, code, scenario, *words):
         done = test_util.wringer("sweep", scenario, "--swarm", "--out", self.results, "--jsonl", *words)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        records = [json.loads(line) for line in done.stdout.splitlines() if '"wringer-record-1"' in line]
+        records = [json.loads(line) for line in done.stdout.splitlines() if '"wringer-record-2"' in line]
         return sorted(records, key=lambda record: int(record["seed"], 16))
 
     def test_it_finds_the_window_with_any_number_of_workers(self):

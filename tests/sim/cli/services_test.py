@@ -57,7 +57,7 @@ class WithScenarios(test_util.InScratch):
         return " ".join((done.stdout + done.stderr).split())
 
     def run_text(self, code, text, *more, keep=False):
-        return self.call(code, "run", self.write("s.toml", HEAD + text), "--cause-runs", "0",
+        return self.call(code, "run", self.write("s.toml", HEAD + text), "--reruns", "0",
                          *(("--out", self.results) if keep else ("--no-keep",)), *more)
 
     def case(self, name):
@@ -77,18 +77,18 @@ class NamedHosts(WithScenarios):
                              "--log", "mail", "--html", page, keep=True)
         self.assertIn("mail crash", said)
         self.assertNotRegex(said, r"\bn[12]\b")
-        self.assertIn("Verified by one replay", said)
+        self.assertNotIn("NOT DETERMINISTIC", said)
         finding, = pathlib.Path(self.latest("findings")).iterdir()
         self.assertIn('node = "mail"', (finding / "capsule.toml").read_text())
         self.assertTrue((finding / "nodes/cache.log").exists())
-        self.assertIn("same verdict", self.call(1, "replay", str(finding)))
+        self.assertIn("matches its capsule", self.call(1, "replay", str(finding), "-v"))
 
     def test_a_sweep_keeps_the_names_of_two_scenarios_apart(self):
         paths = [self.write(f"{name}.toml", HEAD.replace("services", name) + guests(name, run=IDLE) + command("false", node=name))
                  for name in ("left", "right")]
         self.call(1, "sweep", *paths, "--seeds", "1..2", "-j", "1", "--out", self.results)
         for capsule in pathlib.Path(self.latest("findings")).glob("*/capsule.toml"):
-            self.assertIn("same verdict", self.call(1, "replay", str(capsule)))
+            self.assertIn("matches its capsule", self.call(1, "replay", str(capsule), "-v"))
 
     def test_partitions_and_clients_use_the_names(self):
         server = "ln -s /usr/bin/redis-check-rdb redis-server; exec ./redis-server --protected-mode no --save ''"
@@ -417,7 +417,7 @@ class Operations(WithScenarios):
 
 class Antithesis(WithScenarios):
     def test_a_false_assertion_fails(self):
-        said = self.call(1, "run", self.case("antithesis-assertion"), "--seed", "1", "--no-keep", "--cause-runs", "0")
+        said = self.call(1, "run", self.case("antithesis-assertion"), "--seed", "1", "--no-keep", "--reruns", "0")
         for words in ("safety/always", "money is conserved", '{"sum":99} at audit.py:3'):
             self.assertIn(words, said)
 

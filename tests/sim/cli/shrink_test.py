@@ -1,16 +1,18 @@
-"""From a failing seed to a small regression: run, replay, explain, shrink.
+"""From a failing seed to a small regression: run, replay, shrink.
 
 Usage: shrink_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import glob
 import json
 import os
+import pathlib
 import re
 import signal
 import subprocess
 import sys
 import tempfile
 import time
+import tomllib
 import unittest
 from unittest import mock
 
@@ -52,25 +54,25 @@ class Cli(unittest.TestCase):
     def path(self, name):
         return os.path.join(self.folder.name, name)
 
-    def capsule(self):
+    def capsule(self, reruns="0"):
         """A capsule of a run in which the planted bug shows."""
-        done = self.wringer("run", SWARM, *FAILING)
+        done = self.wringer("run", SWARM, *FAILING, "--reruns", reruns)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("Verified by one replay: same digest", done.stdout)
+        self.assertNotIn("NOT DETERMINISTIC", done.stdout)
         found = glob.glob(self.path("*-run-*/findings/*/capsule.toml"))
         self.assertEqual(len(found), 1, done.stdout)
-        self.assertIn(f"replay {found[0]}", done.stdout)
+        self.assertRegex(done.stdout, rf"replay \S*{os.path.basename(os.path.dirname(found[0]))}\n")
         return found[0]
 
 
 class Replay(Cli):
     def test_a_failing_run_is_kept_with_all_that_is_needed(self):
-        capsule = self.capsule()
+        capsule = self.capsule(reruns="8")
         folder = os.path.dirname(capsule)
         self.assertEqual(sorted(os.listdir(folder)),
-                         ["README.txt", "bug-report.md", "capsule.toml", "history.jsonl",
-                          "report.html", "trace.txt"])
-        self.assertLess(os.path.getsize(capsule), 64 << 10)
+                         ["bug-report.md", "capsule.toml", "history.jsonl", "original.toml",
+                          "report.html", "report.json", "trace.txt"])
+        self.assertLess(os.path.getsize(folder + "/original.toml"), 64 << 10)
         with open(os.path.join(folder, "trace.txt"), encoding="utf-8") as file:
             self.assertIn("msg.recv", file.read())
         self.assertTrue(os.path.islink(self.path("latest")))
@@ -79,11 +81,27 @@ class Replay(Cli):
         self.wringer("run", "scenarios/smoke/three_nodes.toml", "--seed", "5")
         self.assertEqual(os.listdir(self.folder.name), [])
 
-    def test_a_capsule_is_the_same_run_again(self):
-        done = self.wringer("replay", self.capsule())
-        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("and the final digest", done.stdout)
-        self.assertIn("same verdict: safety/", done.stdout)
+    def test_the_shrunk_and_the_original_run_are_the_same_again(self):
+        capsule = self.capsule(reruns="8")
+        for path in capsule, capsule.replace("capsule.toml", "original.toml"):
+            done = self.wringer("replay", path, "-v", "--reruns", "0")
+            self.assertEqual((done.returncode, done.stderr), (1, ""), done.stdout)
+            self.assertIn("the run matches its capsule", done.stdout)
+
+    def test_a_long_run_that_is_partly_shrunk_can_be_loaded(self):
+        self.wringer("run", SWARM, *FAILING, "--set", "run.length=2min", "--reruns", "3")
+        done = self.wringer("replay", self.path("latest"), "--until", "1ms")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_automatic_shrinking_does_not_depend_on_the_number_of_workers(self):
+        for budget, complete in ([], True), (["--reruns", "5"], False):
+            texts = set()
+            for workers in "1", "4":
+                done = self.wringer("sweep", SWARM, "--seeds", "5..5", *PLANTED, *budget, "-j", workers, "--json")
+                bucket, = json.loads(done.stdout)["buckets"]
+                texts.add(pathlib.Path(bucket["directory"], "capsule.toml").read_text(encoding="utf-8"))
+            text, = texts
+            self.assertEqual(tomllib.loads(text)["capsule"]["shrunk_from"]["complete"], complete)
 
     def test_digest_mismatch_exits_3_and_reports_first_divergence(self):
         capsule = self.capsule()
@@ -102,13 +120,13 @@ class Replay(Cli):
                       f"{last:,}", done.stdout)
         self.assertIn(f"last match   #{after}  ", done.stdout)
         self.assertIn("the capsule is from a different build", done.stdout)
-        forced = self.wringer("replay", capsule, "--force")
+        forced = self.wringer("replay", capsule, "--force", "--reruns", "0")
         self.assertEqual(forced.returncode, 1, forced.stdout)
 
     def test_until_stops_and_compares_what_there_is(self):
-        done = self.wringer("replay", self.capsule(), "--until", "1s")
+        done = self.wringer("replay", self.capsule(), "--until", "1s", "-v")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertRegex(done.stdout, r"matches the capsule: \d+ checkpoints? so far")
+        self.assertRegex(done.stdout, "the run matches its capsule")
         self.assertIn("STOPPED", done.stdout)
 
     def test_a_trace_window_shows_only_its_lines(self):
@@ -135,23 +153,25 @@ class Replay(Cli):
 
 
 class Explain(Cli):
+    def explain(self, *words):
+        return self.wringer("replay", "-v", "--reruns", "0", *words)
+
     def test_a_lost_write_is_told_with_messages_and_durability(self):
-        done = self.wringer("explain", ASYNC)
+        done = self.explain(ASYNC)
         self.assertEqual(done.returncode, 0, done.stderr)
-        for words in ("What happened to k", "Violated property", "[lose]",
-                      "power-loss on n1", "Related messages and disk operations",
+        for words in ("What happened to k", "Explanation",
+                      "n1 loses power", "Related messages and disk operations",
                       "as durable   <- a disk operation completed",
                       "n2, n3 had never received entry",
                       "sent by c"):
             self.assertIn(words, done.stdout)
 
     def test_a_broken_rule_is_told_by_the_entry_it_is_about(self):
-        done = self.wringer("explain", "scenarios/smoke/three_nodes.toml",
+        done = self.explain("scenarios/smoke/three_nodes.toml",
                             "--seed", "3", "--set",
                             'mutants=["wal_ack_before_sync"]')
-        self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("safety/promise", done.stdout)
-        for words in ("Observed violations", 'rule "promise"',
+        for words in ("The first findings of the oracles", 'rule "promise"',
                       "Node events", "node.role",
                       "Related messages and disk operations"):
             self.assertIn(words, done.stdout)
@@ -160,45 +180,37 @@ class Explain(Cli):
     def test_the_seed_of_a_capsule_wins_over_the_environment(self):
         capsule = self.capsule()
         with mock.patch.dict(os.environ, WRINGER_SEED="77"):
-            done = self.wringer("replay", capsule)
-        self.assertIn("same verdict", done.stdout)
+            done = self.explain(capsule)
+        self.assertIn("the run matches its capsule", done.stdout)
 
-    def test_a_run_of_the_swarm_is_explained_by_its_seed(self):
-        words = ["--swarm", "--set", "replication.model=raft", "--seed", "1", "--set",
-                 'mutants=["raft_truncates_always"]']
-        run = json.loads(self.wringer("run", *words, "--json").stdout)
+    def test_a_generated_run_is_explained_by_its_seed(self):
+        done = self.wringer("fuzz", "scenarios/first.toml", "--seed", "1", *test_util.MUTANT, "--json")
+        run = json.loads(done.stdout)
         self.assertTrue(run["verdict"]["violation"], "choose another seed")
-        done = self.wringer("explain", *words, "--json")
-        self.assertEqual(done.returncode, 0, done.stderr)
-        told = json.loads(done.stdout)
-        self.assertEqual(told["format"], "wringer-explain-1")
-        self.assertEqual(told["violation"], run["verdict"]["violation"])
-        self.assertTrue(told["steps"] or told["events"])
-        self.assertEqual(self.wringer("explain").returncode, 2)
+        self.assertEqual(run["failure"]["violation"], run["verdict"]["violation"])
+        self.assertTrue(run["failure"]["steps"])
 
     def test_a_dead_cluster_is_told_by_its_elections(self):
         with open(self.path("dead.toml"), "w", encoding="utf-8") as file:
             file.write(DEAD)
-        done = self.wringer("explain", self.path("dead.toml"))
-        self.assertEqual(done.returncode, 0, done.stderr)
+        done = self.explain(self.path("dead.toml"))
         self.assertIn("liveness/", done.stdout)
         self.assertRegex(done.stdout, r"n3 was a candidate \d+ times?, ")
         self.assertIn("State of the nodes at the end", done.stdout)
         # Every heading must have a line below it.
-        self.assertNotRegex(done.stdout, r"(?m)^[A-Z][^\n]*\n(\n|$)")
+        self.assertNotRegex(done.stdout, r"(?m)^[A-Z][a-z][^\n]*\n(\n|$)")
 
     def test_a_node_that_halted_is_told_with_its_reason(self):
         for name, words in (
-                ("lsm_removes_too_early", ["Nodes that halted",
-                                           "n1: 3 of 3 tables are missing"]),
+                ("lsm_removes_too_early", ["n1: 3 of 3 tables are missing"]),
                 ("btree_head_before_pages", ["page 6 of the B-tree file"])):
-            done = self.wringer("explain", f"scenarios/mutants/{name}.toml")
+            done = self.explain(f"scenarios/mutants/{name}.toml")
             self.assertEqual(done.returncode, 0, done.stderr)
             for text in words:
                 self.assertIn(text, " ".join(done.stdout.split()))
 
     def test_messages_lost_on_one_link_are_one_line(self):
-        done = self.wringer("explain", "scenarios/gallery/hint-loss.toml")
+        done = self.explain("scenarios/gallery/hint-loss.toml")
         steps = done.stdout.split("Related messages and disk operations\n")[1]
         self.assertLess(steps.count("\n"), 25, steps)
         self.assertRegex(steps, r"n2 +never receives m#\d+ from n1 and \d+ more, "
@@ -207,20 +219,14 @@ class Explain(Cli):
     def test_a_run_that_tested_nothing_is_not_called_sound(self):
         with open(self.path("reads.toml"), "w", encoding="utf-8") as file:
             file.write(test_util.READ_ONLY)
-        for command in "explain", "shrink":
+        for command in "replay", "shrink":
             done = self.wringer(command, self.path("reads.toml"), "--seed", "1")
             self.assertEqual(done.returncode, 4, done.stdout)
             self.assertIn("no check had any data to verify",
                           done.stdout + done.stderr)
 
-    def test_it_names_a_replica_that_needs_snapshots_again_and_again(self):
-        done = self.wringer("explain", "tests/testdata/cases/"
-                            "lag-dips-after-each-snapshot.toml",
-                            "--set", "expect.lag.max=100000")
-        self.assertIn("Repeated snapshots", done.stdout)
-
     def test_it_follows_the_log_of_the_group_that_owns_the_key(self):
-        done = self.wringer("explain", "tests/testdata/cases/"
+        done = self.explain("tests/testdata/cases/"
                             "a-write-of-the-third-group-is-lost.toml")
         steps = done.stdout.partition("Related messages")[2]
         self.assertRegex(steps, r"(?s)receives m#\d+ from c.*applies entry")
@@ -228,8 +234,8 @@ class Explain(Cli):
         self.assertNotIn("never received", steps)
 
     def test_it_explains_the_violation_that_it_names(self):
-        done = self.wringer("explain", "scenarios/mutants/raft_counts_itself_early.toml")
-        self.assertIn("[disk-full-r11]", done.stdout)
+        done = self.explain("scenarios/mutants/raft_counts_itself_early.toml")
+        self.assertIn("disk of n1", done.stdout)
         self.assertIn("stores entry 18", done.stdout)
 
     def test_it_follows_the_log_of_the_group_that_broke_the_rule(self):
@@ -248,26 +254,18 @@ workload.script = [
   { id = 2, client = 2, at = "500500us", do = "put", key = 2 },
 ]
 """)
-        done = self.wringer("explain", self.path("g.toml"))
+        done = self.explain(self.path("g.toml"))
         self.assertRegex(done.stdout, r"n2 .*acknowledges (entry 5|it)")
 
     def test_it_stops_at_the_limit_of_real_time(self):
-        done = self.wringer("explain", ASYNC, "--set", "run.length=1h",
+        done = self.explain(ASYNC, "--set", "run.length=1h",
                             "--set", "run.limits.wall=1s")
         self.assertEqual(done.returncode, 4, done.stdout)
         self.assertIn("run.limits.wall", done.stdout)
 
-    def test_where_nothing_broke_it_says_why_it_was_slow(self):
-        done = self.wringer("explain", "scenarios/smoke/three_nodes.toml",
-                            "--seed", "5")
-        self.assertEqual(done.returncode, 0)
-        self.assertIn("No violations", done.stdout)
-        self.assertIn("No slow periods were found", done.stdout)
-        done = self.wringer("explain", "tests/testdata/cases/"
-                            "leads-until-replaced.toml")
-        self.assertIn("Why it was slow", done.stdout)
-        self.assertRegex(done.stdout, r"(3\.99|4\.)\d+ s  no writes completed "
-                         r"for 1 s: the leader n1 was down")
+    def test_where_nothing_broke_it_names_the_longest_outage(self):
+        done = self.explain("tests/testdata/cases/leads-until-replaced.toml")
+        self.assertRegex(done.stdout, r"longest outage +1 s without writes, from (3.9|4) s")
 
 
 class Shrink(Cli):
@@ -305,7 +303,7 @@ class Shrink(Cli):
         small = self.path("small.toml")
         self.wringer("shrink", "scenarios/mutants/lease_from_receipt.toml",
                      "--set", "expect.throughput.min=1", "--no-probe", "-o", small)
-        done = self.wringer("corpus", "add", small, "--dir", self.path("corpus"))
+        done = self.wringer("run", small, "--set", "mutants=[]", "--no-expect")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_a_mark_that_is_no_longer_reached_is_not_expected(self):
@@ -359,6 +357,8 @@ class Shrink(Cli):
         small = os.path.join(os.path.dirname(capsule), "min.toml")
         self.assertIn(small, done.stdout)
         self.assertEqual(self.wringer("run", small).returncode, 0)
+        replayed = json.loads(self.wringer("replay", capsule, "--json", "--reruns", "0").stdout)
+        self.assertTrue(replayed["failure"]["shrunk_from"]["complete"])
 
     def test_the_result_does_not_depend_on_the_number_of_workers(self):
         files = []
@@ -383,21 +383,21 @@ class Shrink(Cli):
         for output in (self.path("dead.toml"), self.folder.name):
             done = self.wringer("shrink", self.path("dead.toml"), "-o", output)
             self.assertEqual(done.returncode, 2, done.stdout)
-            self.assertNotIn("target", done.stdout)
+            self.assertNotIn("fault", done.stdout)
 
     def test_it_warns_if_the_capsule_recorded_another_failure(self):
         capsule = self.capsule()
         with open(capsule, encoding="utf-8") as file:
-            text = re.sub(r'(?m)^violation = .*', 'violation = "safety/promise"', file.read())
+            text = re.sub(r'(violation|rule) *= "safety/[^"]*"', r'\1 = "safety/promise"', file.read())
         with open(capsule, "w", encoding="utf-8") as file:
             file.write(text)
         done = self.wringer("shrink", capsule, "--for", "0s")
-        self.assertIn("the capsule recorded safety/promise", done.stderr)
+        self.assertIn('the capsule recorded { rule = "safety/promise"', done.stderr)
 
     def test_interrupted_it_leaves_the_best_so_far(self):
         small = self.path("small.toml")
         with subprocess.Popen(
-                [WRINGER, "shrink", ASYNC, "-j", "1", "-o", small], cwd=SOURCE,
+                [WRINGER, "shrink", ASYNC, "-v", "-j", "1", "-o", small], cwd=SOURCE,
                 env=self.environment(), stdout=subprocess.PIPE, text=True,
                 stderr=subprocess.DEVNULL) as process:
             for line in process.stdout:

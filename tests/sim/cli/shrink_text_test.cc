@@ -7,16 +7,13 @@
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 class ShrinkText : public testing::Test {
  protected:
   ShrinkText() {
-    failure_.id = "safety/lost-ack";
-    failure_.fingerprint = "7f3a9c";
-    failure_.summary = "an acknowledged write is gone";
-    sim::Scenario& s = shrunk_.scenario;
+    Scenario& s = shrunk_.scenario;
     s.name = "before";
     s.seed = 1;
     s.workload.clients = 1;
@@ -24,16 +21,16 @@ class ShrinkText : public testing::Test {
     s.workload.script = {{.id = 1,
                           .client = 1,
                           .at = 5 * kMillisecond,
-                          .kind = sim::ScriptKind::kPut,
+                          .kind = ScriptKind::kPut,
                           .key = 0,
                           .value = 8}};
-    sim::FaultSpec lose;
+    FaultSpec lose;
     lose.id = "lose";
-    lose.kind = sim::FaultKind::kPowerLoss;
+    lose.kind = FaultKind::kPowerLoss;
     lose.trigger.at = 118 * kMillisecond;
-    lose.nodes = {sim::Target::Node(NodeId(1))};
+    lose.nodes = {Target::Node(NodeId(1))};
     s.faults.timeline = {lose};
-    sim::Kv(s).wal.delay = 7 * kMillisecond;
+    Kv(s).wal.delay = 7 * kMillisecond;
     tolerance_.faults = {{112 * kMillisecond, 131 * kMillisecond, false}};
     tolerance_.operations = {{5 * kMillisecond, 90 * kMillisecond, true}};
     tolerance_.any_value = {true};
@@ -41,19 +38,21 @@ class ShrinkText : public testing::Test {
     shrunk_.settings_dropped = {{"wal.sync", "\"every\"", "\"group\""}};
   }
   ShrinkStory Story() const {
-    return {shrunk_, tolerance_, failure_, "x.toml", 0x5eed, ""};
+    return {shrunk_,           tolerance_, failure_, trial_,
+            "a write is gone", "x.toml",   0x5eed,   ""};
   }
 
-  sim::Failure failure_;
-  sim::ShrinkResult shrunk_;
-  sim::Tolerance tolerance_;
+  TargetFailure failure_{{"safety/lost-ack"}};
+  Trial trial_;
+  ShrinkResult shrunk_;
+  Tolerance tolerance_;
 };
 
 TEST_F(ShrinkText, APartitionIsShownWithItsExceptionsAndItsBridge) {
-  sim::FaultSpec& cut = shrunk_.scenario.faults.timeline[0];
-  cut.kind = sim::FaultKind::kPartition;
-  cut.partition.except = {sim::Target::Of(sim::Role::kClients)};
-  cut.partition.bridge = sim::Target::Node(NodeId(2));
+  FaultSpec& cut = shrunk_.scenario.faults.timeline[0];
+  cut.kind = FaultKind::kPartition;
+  cut.partition.except = {Target::Of(Role::kClients)};
+  cut.partition.bridge = Target::Node(NodeId(2));
   const std::string text = NeededText(Story());
   EXPECT_NE(text.find("except clients"), std::string::npos) << text;
   EXPECT_NE(text.find("bridged by n2"), std::string::npos) << text;
@@ -67,7 +66,8 @@ TEST_F(ShrinkText, TellsWhatIsNeededAndHowExactly) {
       << text;
   EXPECT_NE(text.find("power-loss n1"), std::string::npos) << text;
   EXPECT_NE(text.find("any time in 112ms..131ms"), std::string::npos) << text;
-  EXPECT_NE(text.find("Needed: wal.delay = \"7ms\"."), std::string::npos);
+  EXPECT_NE(text.find("Remaining settings: wal.delay = \"7ms\"."),
+            std::string::npos);
   EXPECT_LT(text.find("put"), text.find("power-loss"));
 }
 
@@ -82,7 +82,7 @@ TEST_F(ShrinkText, TellsWhatIsNot) {
 }
 
 TEST_F(ShrinkText, OfARealBugIsARegression) {
-  const auto read = sim::ParseScenario(RegressionToml(Story()), "r.toml");
+  const auto read = ParseScenario(RegressionToml(Story()), "r.toml");
   ASSERT_TRUE(read.ok()) << settings::Render(read.diagnostics);
   ASSERT_TRUE(read.scenario->regression);
   EXPECT_EQ(read.scenario->regression->violation, "safety/lost-ack");
@@ -92,7 +92,7 @@ TEST_F(ShrinkText, OfARealBugIsARegression) {
 
 TEST_F(ShrinkText, OfAPlantedBugMustShowIt) {
   shrunk_.scenario.mutants = {Mutant::kWalAckBeforeSync};
-  const auto read = sim::ParseScenario(RegressionToml(Story()), "r.toml");
+  const auto read = ParseScenario(RegressionToml(Story()), "r.toml");
   ASSERT_TRUE(read.ok()) << settings::Render(read.diagnostics);
   EXPECT_EQ(read.scenario->expect.violation, "safety/lost-ack");
   EXPECT_FALSE(read.scenario->regression);
@@ -101,30 +101,30 @@ TEST_F(ShrinkText, OfAPlantedBugMustShowIt) {
 TEST_F(ShrinkText, AnUnexpectedViolationDoesNotBecomeExpected) {
   shrunk_.scenario.expect.violation = "safety/stale-read";
   ShrinkStory story = Story();
-  auto read = sim::ParseScenario(RegressionToml(story), "r.toml");
+  auto read = ParseScenario(RegressionToml(story), "r.toml");
   ASSERT_TRUE(read.ok()) << settings::Render(read.diagnostics);
   EXPECT_FALSE(read.scenario->expect.violation);
   EXPECT_TRUE(read.scenario->regression);
   // The violation of the original stays allowed if the shrunk run shows it.
   story.besides = {"safety/phantom", "safety/stale-read"};
-  read = sim::ParseScenario(RegressionToml(story), "r.toml");
+  read = ParseScenario(RegressionToml(story), "r.toml");
   ASSERT_TRUE(read.ok()) << settings::Render(read.diagnostics);
   EXPECT_EQ(read.scenario->expect.violation, "safety/stale-read");
   EXPECT_TRUE(read.scenario->expect.also.empty());
 }
 
 TEST_F(ShrinkText, APlantedBugKeepsNothingThatContradictsIt) {
-  sim::Scenario& s = shrunk_.scenario;
+  Scenario& s = shrunk_.scenario;
   s.mutants = {Mutant::kWalAckBeforeSync};
-  s.regression = sim::RegressionSpec{"safety/lost-ack", "", ""};
+  s.regression = RegressionSpec{"safety/lost-ack", "", ""};
   s.expect.lost_acks = 0;
-  s.expect.consistency = sim::Consistency::kLinearizable;
-  failure_.id = "safety/non-linearizable";
+  s.expect.consistency = Consistency::kLinearizable;
+  failure_.signature.rule = "safety/non-linearizable";
   ShrinkStory story = Story();
   story.besides = {"safety/lost-ack"};
-  const auto read = sim::ParseScenario(RegressionToml(story), "r.toml");
+  const auto read = ParseScenario(RegressionToml(story), "r.toml");
   EXPECT_TRUE(read.ok()) << settings::Render(read.diagnostics);
 }
 
 }  // namespace
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -19,7 +19,7 @@ CASES = "tests/testdata/cases/"
 class Stories(test_util.InScratch):
     def page(self, scenario, *options):
         """The experiments are the subject of causes_test.py."""
-        words = ["run", scenario, "--no-keep", "--cause-runs", "0", "--html",
+        words = ["run", scenario, "--no-keep", "--reruns", "0", "--html",
                  self.path("p.html"), "--history", self.path("h.jsonl"), *options]
         if "scenarios/mutants/" in scenario and not options:
             # The exit code is 0 if the expected violation appears.

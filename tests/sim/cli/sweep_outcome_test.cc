@@ -5,10 +5,8 @@
 #include "gtest/gtest.h"
 #include "sim/campaign/report/sweep_report.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
-
-using sim::KindStatus;
 
 class SweepOutcomeTest : public testing::Test {
  protected:
@@ -21,23 +19,21 @@ class SweepOutcomeTest : public testing::Test {
     tally_.scenarios["a.toml"].runs = 10;
   }
 
-  static std::vector<sim::PlannedScenario> Scenarios() {
-    std::vector<sim::PlannedScenario> scenarios(1);
+  static std::vector<PlannedScenario> Scenarios() {
+    std::vector<PlannedScenario> scenarios(1);
     scenarios[0].path = "a.toml";
     scenarios[0].scenario.expect.marks = {Mark::kWalTornTail};
     return scenarios;
   }
 
-  void AddKind(KindStatus status) {
-    sim::FailureKind kind;
-    kind.violation = "safety/lost-ack";
-    kind.fingerprint = std::to_string(outcome_.kinds.size());
-    kind.rule = "oracle promise";
-    kind.count = 4;
-    outcome_.kinds.push_back({status, kind});
-    if (status == KindStatus::kGone) return;
-    ++tally_.failed;
-    tally_.kinds[kind.Name()] = kind;
+  void AddFailure() {
+    RunRecord record;
+    record.scenario = "a.toml";
+    record.verdict = RunVerdict::kFailed;
+    record.signature = {"safety/lost-ack"};
+    tally_.Add(record);
+    const auto& [name, bucket] = *tally_.buckets.begin();
+    outcome_.failures = {{&bucket, name, "a <b> is lost", "", ""}};
   }
 
   std::string Text() const {
@@ -50,38 +46,38 @@ class SweepOutcomeTest : public testing::Test {
   }
 
   bool verbose_ = false;
-  sim::Tally tally_;
-  sim::SeedPlan plan_;
-  sim::SweepOutcome outcome_;
+  Tally tally_;
+  SeedPlan plan_;
+  SweepOutcome outcome_;
 };
 
-TEST_F(SweepOutcomeTest, ABarInASummaryDoesNotEndItsCell) {
-  AddKind(KindStatus::kNew);
-  outcome_.kinds[0].kind.summary = "a || b";
-  EXPECT_NE(SweepMarkdown(outcome_).find(R"(| a \|\| b |)"), std::string::npos);
+TEST_F(SweepOutcomeTest, AHeadlineIsNoMarkup) {
+  AddFailure();
+  EXPECT_NE(SweepMarkdown(outcome_).find(R"(#### a \<b> is lost)"),
+            std::string::npos);
 }
 
 TEST_F(SweepOutcomeTest, RunsWithoutAVerdictAreListed) {
   for (const std::uint64_t seed : {9U, 7U, 8U, 6U}) {
-    sim::RunRecord record;
+    RunRecord record;
     record.scenario = "a.toml";
     record.seed = seed;
-    record.verdict = sim::RunVerdict::kInconclusive;
+    record.verdict = RunVerdict::kInconclusive;
     record.summary = "becomes idle: still busy after 20 s";
     tally_.Add(record);
   }
-  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
   EXPECT_TRUE(
-      Says("no verdict  seed 0x6   becomes idle: still busy after 20 s"));
-  EXPECT_TRUE(Says("seed 0x8"));
-  EXPECT_FALSE(Says("seed 0x9"));
+      Says("No verdict for seed 6: becomes idle: still busy after 20 s"));
+  EXPECT_TRUE(Says("seed 8"));
+  EXPECT_FALSE(Says("seed 9"));
   EXPECT_TRUE(Says("and 1 more"));
   EXPECT_TRUE(Says("INCONCLUSIVE   4 of 14 runs without a verdict"));
 }
 
 // Adds a run that did not fail. `untested`: why it proves nothing alone.
-void AddRun(const std::string& untested, sim::Tally* tally) {
-  sim::RunRecord record;
+void AddRun(const std::string& untested, Tally* tally) {
+  RunRecord record;
   record.scenario = "a.toml";
   record.operations = 100;
   record.untested = untested;
@@ -92,36 +88,37 @@ void AddRun(const std::string& untested, sim::Tally* tally) {
 }
 
 TEST_F(SweepOutcomeTest, RunsThatTestedNothingDoNotPass) {
-  tally_ = sim::Tally();
+  tally_ = Tally();
   AddRun("checks: nothing to check", &tally_);
   AddRun("checks: nothing to check", &tally_);
   outcome_.untested = tally_.Untested();
-  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
-  EXPECT_TRUE(Says("0 passed, 0 failed, 0 inconclusive, 2 untested")) << Text();
+  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
+  EXPECT_TRUE(Says("0 passed, 0 failed, 2 untested")) << Text();
   EXPECT_TRUE(Says("a.toml: 2 runs tested nothing; checks: nothing to check"));
   EXPECT_TRUE(Says("INCONCLUSIVE   no run tested anything"));
   // One run that tested something is enough for its scenario.
   AddRun("", &tally_);
   outcome_.untested = tally_.Untested();
-  EXPECT_EQ(outcome_.exit_code(), sim::kHeld);
-  EXPECT_TRUE(Says("1 passed, 0 failed, 0 inconclusive, 2 untested"));
+  EXPECT_EQ(outcome_.exit_code(), kHeld);
+  EXPECT_TRUE(Says("1 passed, 0 failed, 2 untested"));
 }
 
 TEST_F(SweepOutcomeTest, ACheckThatNeverHadAnythingToCheckIsNamed) {
   AddRun("", &tally_);
   verbose_ = true;
   EXPECT_TRUE(Says("1 of 2 tested")) << Text();
-  EXPECT_TRUE(Says("untested converges")) << Text();
+  EXPECT_TRUE(Says("not checked   converges")) << Text();
   EXPECT_NE(SweepJson(outcome_).find("\"converges\":{\"runs\":1,\"tested\":0}"),
             std::string::npos);
-  EXPECT_NE(SweepPage(outcome_, ".").find("Not tested in any run: converges."),
+  const std::string page = SweepPage(outcome_, ".");
+  EXPECT_NE(page.find("converges", page.find("Not tested in any run")),
             std::string::npos);
 }
 
 TEST_F(SweepOutcomeTest, APlantedBugThatNoRunExecutedIsNoSuccess) {
   AddRun("", &tally_);
   outcome_.unreached = tally_.UnreachedMutants();
-  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
   EXPECT_TRUE(Says("a.toml: wal_ack_before_sync was planted, but no run"));
   EXPECT_TRUE(Says("INCONCLUSIVE   no run executed a planted bug"));
   tally_.scenarios["a.toml"].mutants["wal_ack_before_sync"] = 1;
@@ -129,56 +126,40 @@ TEST_F(SweepOutcomeTest, APlantedBugThatNoRunExecutedIsNoSuccess) {
 }
 
 TEST_F(SweepOutcomeTest, AllPassedIsGreen) {
-  EXPECT_EQ(outcome_.exit_code(), sim::kHeld);
+  EXPECT_EQ(outcome_.exit_code(), kHeld);
   EXPECT_TRUE(Says("PASS\n"));
 }
 
 TEST_F(SweepOutcomeTest, NothingRunIsNoSuccess) {
   tally_.runs = 0;
   tally_.scenarios.clear();
-  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
   EXPECT_TRUE(Says("no runs were executed"));
 }
 
 TEST_F(SweepOutcomeTest, RunsWithoutOperationsAreNoSuccess) {
   tally_.operations = 0;
-  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
 }
 
-TEST_F(SweepOutcomeTest, ANewKindIsAFinding) {
-  AddKind(KindStatus::kNew);
-  EXPECT_EQ(outcome_.exit_code(), sim::kFinding);
-  EXPECT_TRUE(Says("seen 4x"));
-}
-
-TEST_F(SweepOutcomeTest, AnOngoingKindIsAFindingUnlessABaselineWasAskedFor) {
-  AddKind(KindStatus::kOngoing);
-  outcome_.baseline = "results/x";
-  EXPECT_EQ(outcome_.exit_code(), sim::kFinding);
-  outcome_.baseline_asked = true;
-  EXPECT_EQ(outcome_.exit_code(), sim::kHeld);
-  EXPECT_TRUE(Says("PASS   nothing new; 1 failure bucket"));
-  EXPECT_TRUE(Says("! ongoing"));
-}
-
-TEST_F(SweepOutcomeTest, AKindThatIsGoneFailsNothing) {
-  AddKind(KindStatus::kGone);
-  EXPECT_EQ(outcome_.exit_code(), sim::kHeld);
-  EXPECT_TRUE(Says("+ gone"));
+TEST_F(SweepOutcomeTest, ABucketIsAFinding) {
+  AddFailure();
+  EXPECT_EQ(outcome_.exit_code(), kFinding);
+  EXPECT_TRUE(Says("in 1 of 11 runs"));
 }
 
 TEST_F(SweepOutcomeTest, InconclusiveIsNeverPass) {
   tally_.inconclusive = 1;
-  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
   EXPECT_TRUE(Says("INCONCLUSIVE"));
 }
 
 TEST_F(SweepOutcomeTest, AFaultWithoutEffectMakesTheSweepInconclusive) {
   tally_.faults["link"] = {30, 25, 0, 0};
-  outcome_.without_effect = tally_.WithoutEffect(sim::kFiredOften);
-  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
+  outcome_.without_effect = tally_.WithoutEffect(kFiredOften);
+  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
   EXPECT_EQ(SweepVerdict(outcome_),
-            "INCONCLUSIVE   fault link fired 25x and never had an effect");
+            "INCONCLUSIVE   fault link fired 25 times and never had an effect");
   outcome_.steps = {{"a.toml", "late", 0, 5, "its trigger never occurred"}};
   EXPECT_TRUE(Says("never had an effect (and 1 more)"));
   for (const auto format : {SweepMarkdown, SweepJUnit}) {
@@ -191,51 +172,50 @@ TEST_F(SweepOutcomeTest, AFindingWeighsMoreThanALostRunOrAFailedSelfTest) {
   outcome_.without_effect = {"link"};
   tally_.faults["link"] = {30, 25, 0, 0};
   outcome_.lost = {{0, 5}};
-  EXPECT_EQ(outcome_.exit_code(), sim::kToolFailed);
-  EXPECT_TRUE(Says("a.toml seed 0x5"));
-  AddKind(KindStatus::kNew);
-  EXPECT_EQ(outcome_.exit_code(), sim::kFinding);
+  EXPECT_EQ(outcome_.exit_code(), kToolFailed);
+  EXPECT_TRUE(Says("Lost: seed 5 "));
+  AddFailure();
+  EXPECT_EQ(outcome_.exit_code(), kFinding);
   outcome_.unstable = {"lost-ack-0"};
-  EXPECT_EQ(outcome_.exit_code(), sim::kNotDeterministic);
+  EXPECT_EQ(outcome_.exit_code(), kNotDeterministic);
   outcome_.interrupted = true;
-  EXPECT_EQ(outcome_.exit_code(), sim::kInterrupted);
+  EXPECT_EQ(outcome_.exit_code(), kInterrupted);
 }
 
 TEST_F(SweepOutcomeTest, AnIncompleteSweepFailsInJUnit) {
-  const auto fails = [](const sim::SweepOutcome& outcome) {
+  const auto fails = [](const SweepOutcome& outcome) {
     return SweepJUnit(outcome).find("<failure") != std::string::npos;
   };
   EXPECT_FALSE(fails(outcome_));
-  std::vector<sim::SweepOutcome> incomplete(3, outcome_);
+  std::vector<SweepOutcome> incomplete(3, outcome_);
   incomplete[0].interrupted = true;
   incomplete[1].lost = {{0, 5}};
   incomplete[2].missing.emplace_back();
-  for (const sim::SweepOutcome& outcome : incomplete)
-    EXPECT_TRUE(fails(outcome));
+  for (const SweepOutcome& outcome : incomplete) EXPECT_TRUE(fails(outcome));
 }
 
 TEST_F(SweepOutcomeTest, AMarkOneRunReachedIsNotMissed) {
-  EXPECT_EQ(sim::MarksMissed(plan_, tally_),
+  EXPECT_EQ(MarksMissed(plan_, tally_),
             std::vector<std::string>{"a.toml: wal.torn_tail"});
   tally_.scenarios["a.toml"].marks["wal.torn_tail"] = 1;
-  EXPECT_TRUE(sim::MarksMissed(plan_, tally_).empty());
+  EXPECT_TRUE(MarksMissed(plan_, tally_).empty());
 }
 
 TEST_F(SweepOutcomeTest, InconclusiveRunsMissNoMark) {
   tally_.scenarios["a.toml"].inconclusive = 10;
-  EXPECT_TRUE(sim::MarksMissed(plan_, tally_).empty());
+  EXPECT_TRUE(MarksMissed(plan_, tally_).empty());
 }
 
 TEST_F(SweepOutcomeTest, AScenarioThatNeverRanMissesNoMark) {
   tally_.scenarios.clear();
-  EXPECT_TRUE(sim::MarksMissed(plan_, tally_).empty());
+  EXPECT_TRUE(MarksMissed(plan_, tally_).empty());
 }
 
 // The only scenario of the plan uses primary-backup.
 TEST_F(SweepOutcomeTest, MarksOfOtherProtocolsAreNotAskedFor) {
   std::size_t possible = 0;
   const std::vector<std::string> missing =
-      sim::MarksNotReached(plan_, tally_, &possible);
+      MarksNotReached(plan_, tally_, &possible);
   EXPECT_EQ(missing.size(), possible);
   EXPECT_LT(possible, kMarkCount);
   for (const std::string& mark : missing) {
@@ -245,8 +225,7 @@ TEST_F(SweepOutcomeTest, MarksOfOtherProtocolsAreNotAskedFor) {
 }
 
 TEST_F(SweepOutcomeTest, TheSummaryOfAColourlessTerminalIsPureAscii) {
-  AddKind(KindStatus::kNew);
-  AddKind(KindStatus::kGone);
+  AddFailure();
   outcome_.marks_missed = {"a.toml: wal.torn_tail"};
   outcome_.unstable = {"x"};
   for (const char c : Text()) {
@@ -262,10 +241,9 @@ TEST_F(SweepOutcomeTest, AWholeCampaignThatRanTwiceAsFastSaysSo) {
   tally_.simulated_ns = 100'000'000'000;
   EXPECT_TRUE(Says("10 runs/s")) << Text();
   EXPECT_TRUE(Says("100x real time on 2 workers")) << Text();
-  EXPECT_TRUE(Says("10 operations per simulated second")) << Text();
   tally_.real_ns *= 100;
   EXPECT_TRUE(Says("360 runs/h")) << Text();
 }
 
 }  // namespace
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -2,11 +2,13 @@
 
 Usage: sweep_test.py PATH_OF_WRINGER SOURCE_DIR
 """
+import html
 import json
 import os
+import pathlib
+import resource
 import shlex
 import signal
-import sqlite3
 import subprocess
 import sys
 import time
@@ -47,19 +49,14 @@ model = "raft"
 
 
 class Results(InScratch):
-    def test_a_directory_holds_records_index_and_summaries(self):
+    def test_a_directory_holds_records_and_summaries(self):
         code, doc = self.sweep_json(self.tiny, "--seeds", "1..6", "-j", "2")
         self.assertEqual(code, 0, doc)
         self.assertEqual(doc["runs"], 6)
-        for name in ("invocation.json", "findings.json", "summary.json",
+        for name in ("invocation.json", "summary.json",
                      "summary.md", "report.html", "junit.xml"):
             self.assertTrue(os.path.exists(self.latest(name)), name)
         self.assertEqual(len(records(self.latest())[0]), 6)
-        with sqlite3.connect(self.latest("index.sqlite")) as index:
-            self.assertEqual(
-                index.execute("select count(*) from runs").fetchone(), (6,))
-            self.assertEqual(index.execute("pragma integrity_check")
-                             .fetchone(), ("ok",))
         self.assertFalse(os.path.exists(self.latest("findings")))
 
     def test_the_summary_says_how_fast_it_was(self):
@@ -67,6 +64,29 @@ class Results(InScratch):
         self.assertEqual(done.returncode, 0, done.stderr)
         for words in ("runs/s", "events/s", "x real time", "probes", "rules"):
             self.assertIn(words, done.stdout)
+
+    def test_the_cpu_time_includes_shrinking(self):
+        before = resource.getrusage(resource.RUSAGE_CHILDREN)
+        doc = self.sweep_json(self.tiny, "--swarm", *MUTANT, "--seeds", "1..4")[1]
+        after = resource.getrusage(resource.RUSAGE_CHILDREN)
+        used = (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime) * 1e9
+        cpu = doc["environment"]["cpu_ns"]
+        total = cpu.pop("total")
+        self.assertEqual(sum(cpu.values()), total)
+        self.assertGreater(cpu["failures"], 0)
+        # Only writing the summaries comes after the measurement.
+        self.assertTrue(0.8 * used < total <= used, (used, cpu))
+
+    def test_the_summary_is_short(self):
+        for flags, limit in ([], 12), (MUTANT, 30):
+            done = self.sweep(self.tiny, "--swarm", *flags, "--seeds", "1..4")
+            self.assertLessEqual(len(done.stdout.splitlines()), limit, done.stdout)
+
+    def test_permitted_lost_writes_are_the_headline(self):
+        lossy = TINY + '[wal]\nsync = "none"\n[replication.primary_backup]\nacked_by = "remote-write"\n[faults]\ntimeline = [{ at = "150ms", do = "power-loss", node = "all", keep = "0%", for = "10ms" }]\n'
+        done = self.sweep(self.write("lossy.toml", lossy), "--seeds", "1..3")
+        self.assertRegex(done.stdout, r"runs? lost acknowledged writes.* seed \d")
+        self.assertRegex(done.stdout, r"\nPASS   \d of 3 runs lost acknowledged writes, which is permitted\n$")
 
     def test_runs_are_counted_and_numbers_of_runs_are_kept_to(self):
         self.assertEqual(self.sweep_json(self.tiny, "--runs", "3")[1]
@@ -111,7 +131,7 @@ class NotTested(InScratch):
         path = self.write("reads.toml", test_util.READ_ONLY)
         done = self.sweep(path, "--seeds", "1..3")
         self.assertEqual(done.returncode, 4, done.stdout)
-        self.assertIn("0 passed, 0 failed, 0 inconclusive, 3 untested",
+        self.assertIn("0 passed, 0 failed, 3 untested",
                       done.stdout)
         self.assertIn("INCONCLUSIVE   no run tested anything", done.stdout)
         # Another scenario that tested something does not change this.
@@ -140,7 +160,7 @@ class Stopped(InScratch):
             time.sleep(7)
             os.killpg(sweep.pid, signal.SIGCONT)
             doc = json.loads(sweep.communicate(timeout=1200)[0])
-        self.assertEqual((doc["runs"], doc["failed"]), (40, 0), doc["kinds"])
+        self.assertEqual((doc["runs"], doc["failed"]), (40, 0), doc["buckets"])
 
 
 class Resume(InScratch):
@@ -150,11 +170,8 @@ class Resume(InScratch):
         self.sweep("--resume", done.stdout.strip(), "--part", "1/2")
         self.assertTrue(records(self.latest())[0])
 
-    def test_baseline_and_summaries_are_kept(self):
-        failing = [self.tiny, *MUTANT, "--seeds", "1..4"]
-        self.assertEqual(self.sweep(*failing).returncode, 1)
-        self.sweep(*failing, "--runs", "0", "--junit", self.path("j.xml"),
-                   "--html", self.path("p.html"), "--baseline", self.latest())
+    def test_the_paths_of_summaries_are_kept(self):
+        self.sweep(self.tiny, "--seeds", "1..4", "--runs", "0", "--junit", self.path("j.xml"), "--html", self.path("p.html"))
         self.assertEqual(self.sweep("--resume", self.latest()).returncode, 0)
         for name in ("j.xml", "p.html"):
             self.assertTrue(os.path.exists(self.path(name)), name)
@@ -168,25 +185,16 @@ class Resume(InScratch):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("without --junit", done.stderr)
 
-    def test_a_baseline_is_never_the_sweep_itself(self):
-        self.sweep(self.tiny, "--runs", "1")
-        self.sweep(self.tiny, *MUTANT, "--seeds", "1..4", "--baseline",
-                   self.latest("findings.json"))
-        self.assertEqual(self.sweep("--resume", self.latest()).returncode, 1)
-        for own in (self.latest(), self.latest("findings.json")):
-            done = self.sweep("--resume", self.latest(), "--baseline", own)
-            self.assertEqual(done.returncode, 2, done.stdout)
-
     def test_a_forced_resume_does_not_blame_determinism_for_the_change(self):
         self.sweep(self.tiny, *MUTANT, "--seeds", "1..2")
         self.write("tiny.toml", TINY.replace("clients = 4", "clients = 5"))
         done = self.sweep("--resume", self.latest(), "--force")
         self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertIn("its replay may differ", done.stderr)
+        self.assertIn("its replay may differ", done.stdout)
 
     def test_a_swarm_keeps_the_time_limit_that_was_set(self):
         done = self.sweep("--swarm", "--seeds", "392..392", "--set", "run.limits.wall=1ms")
-        self.assertIn("engine/hang", done.stdout)
+        self.assertIn("✗ hang-", done.stdout)
 
     def test_the_newest_campaign_is_named_if_a_run_moved_latest(self):
         self.sweep(self.tiny, "--runs", "1")
@@ -220,9 +228,9 @@ class Resume(InScratch):
                    "0")
         done = self.sweep("--resume", self.latest())
         self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertIn("engine/hang", done.stdout)
+        self.assertIn("✗ hang-", done.stdout)
         [line] = [line for line in done.stdout.splitlines()
-                  if "scenario.toml" in line]
+                  if " replay " in line]
         words = shlex.split(line[line.rindex("replay "):])
         self.assertEqual(test_util.wringer(*words).returncode, 4)  # the same limit
         again = test_util.wringer(*words, "--until", "100ms", "--set", "run.limits.wall=2min")
@@ -232,20 +240,9 @@ class Resume(InScratch):
 
     def test_other_runs_cannot_be_asked_for(self):
         self.sweep(self.tiny, "--seeds", "1..2")
-        for args in (["--seeds", "1..9"], ["--seeds-from", "commit"], MUTANT,
-                     ["--corpus", self.path("seeds")]):
+        for args in (["--seeds", "1..9"], ["--seeds-from", "commit"], MUTANT):
             done = self.sweep("--resume", self.latest(), *args)
             self.assertEqual(done.returncode, 2, (args, done.stdout))
-
-    def test_a_lost_index_is_made_again_from_the_records(self):
-        self.sweep(self.tiny, "--seeds", "1..4")
-        with open(self.latest("index.sqlite"), "wb") as file:
-            file.write(b"not a database at all")
-        code, doc = self.sweep_json("--resume", self.latest())
-        self.assertEqual((code, doc["resumed"]), (0, 4))
-        with sqlite3.connect(self.latest("index.sqlite")) as index:
-            self.assertEqual(
-                index.execute("select count(*) from runs").fetchone(), (4,))
 
     def test_a_scenario_that_has_changed_since_is_refused(self):
         done = self.sweep(self.write("s.toml", TINY), "--seeds", "1..2")
@@ -256,132 +253,40 @@ class Resume(InScratch):
         self.assertIn("changed", done.stderr)
 
 
-class Kinds(InScratch):
-    def test_a_hundred_seeds_of_one_bug_are_one_kind(self):
+class Buckets(InScratch):
+    def test_a_hundred_seeds_of_one_bug_are_one_bucket(self):
         raft = self.write("raft.toml", TINY + RAFT)
         for scenario in (self.tiny, raft):
             code, doc = self.sweep_json(scenario, *MUTANT, "--set",
                                         "run.length=1s", "--seeds", "1..130")
             self.assertEqual(code, 1, doc)
             self.assertGreaterEqual(doc["failed"], 100)
-            self.assertEqual(len(doc["kinds"]), 1, doc["kinds"])
+            self.assertEqual(len(doc["buckets"]), 1, doc["buckets"])
 
-    def test_a_kind_is_kept_with_a_scenario_that_replays_it(self):
+    def test_a_bucket_is_saved_with_a_capsule_that_replays_it(self):
         code, doc = self.sweep_json(self.tiny, *MUTANT, "--seeds", "1..4")
-        self.assertEqual(code, 1, doc)
-        kind = doc["kinds"][0]
-        folder = self.latest(os.path.join("findings", kind["name"]))
-        done = test_util.wringer("run", os.path.join(folder, "scenario.toml"),
-                             "--json", "--no-keep")
-        self.assertEqual(done.returncode, 1, done.stderr)
+        [bucket] = doc["buckets"]
+        done = test_util.wringer(*shlex.split(bucket["repro"])[1:], "--json")
+        self.assertEqual((code, done.returncode), (1, 1), done.stderr)
         again = json.loads(done.stdout)
-        self.assertEqual(again["digest"], kind["digest"])
-        self.assertEqual(again["verdict"]["fingerprint"], kind["fingerprint"])
-        with open(os.path.join(folder, "KIND.txt"),
-                  encoding="utf-8") as file:
-            self.assertIn("replay", file.read())
-        capsule = os.path.join(folder, "capsule.toml")
-        done = test_util.wringer("replay", capsule)
-        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("same verdict", done.stdout + done.stderr)
+        self.assertEqual((again["digest"], again["verdict"]["fingerprint"], again["headline"]),
+                         (bucket["digest"], bucket["fingerprint"], bucket["headline"]))
 
-    def test_against_the_last_sweep_they_are_new_ongoing_or_gone(self):
-        # The mutant is switched on and off by the file, as a commit would do.
-        text = TINY
-        sick = text.replace("[run]",
-                            'mutants = ["wal_ack_before_sync"]\n[run]')
-        seeds = ["--seeds", "1..3"]
+    def test_all_formats_have_the_same_headline(self):
+        done = self.sweep(self.tiny, "--swarm", *MUTANT, "--seeds", "1..4")
+        read = lambda name: pathlib.Path(self.latest(name)).read_text(encoding="utf-8")
+        headline = json.loads(read("summary.json"))["buckets"][0]["headline"]
+        self.assertIn(headline, done.stdout.splitlines()[-1])
+        self.assertIn(f"#### {headline}\n", read("summary.md").replace("\\", ""))
+        self.assertIn(f"<h3>{headline}</h3>", html.unescape(read("report.html")))
+        self.assertEqual(xml.etree.ElementTree.fromstring(read("junit.xml")).find(".//failure").get("message"), headline)
 
-        def statuses():
-            doc = self.sweep_json(self.path("s.toml"), *seeds)[1]
-            return [kind["status"] for kind in doc["kinds"]]
-
-        self.write("s.toml", sick)
-        self.assertEqual(statuses(), ["new"])
-        self.assertEqual(statuses(), ["ongoing"])
-        self.write("s.toml", text)
-        self.assertEqual(statuses(), ["gone"])
-        self.assertEqual(statuses(), [])
-
-    def test_an_interrupted_sweep_proves_no_fix_and_is_no_baseline(self):
-        sick = TINY.replace("[run]", 'mutants = ["wal_ack_before_sync"]\n[run]')
-        words = [self.write("s.toml", sick), "--seeds", "1..3", "-j", "1"]
-        self.sweep(*words)
-        self.write("s.toml", TINY.replace('"200ms"', '"600s"'))
-        with subprocess.Popen([test_util.WRINGER, "sweep", *words, "--out", self.results],
-                              stdout=subprocess.PIPE, text=True) as sweep:
-            sweep.stdout.readline()
-            sweep.send_signal(signal.SIGINT)
-            self.assertIn("0 gone", sweep.stdout.read())
-        self.assertEqual(sweep.returncode, 130)
-        self.write("s.toml", sick)
-        kinds = self.sweep_json(*words)[1]["kinds"]
-        self.assertEqual([kind["status"] for kind in kinds], ["ongoing"])
-
-    def test_other_runs_are_not_compared_with(self):
-        self.assertEqual(
-            self.sweep(self.tiny, *MUTANT, "--seeds", "1..3").returncode, 1)
-        for other in (["--seeds", "4..6"], ["--seeds", "1..3", "--swarm"]):
-            doc = self.sweep_json(self.tiny, *other)[1]
-            self.assertEqual(doc["environment"]["baseline"], "")
-            self.assertEqual(doc["kinds"], [])
-
-    def test_what_the_baseline_had_does_not_fail_a_sweep(self):
-        bad = [self.tiny, *MUTANT, "--seeds", "1..3"]
-        self.assertEqual(self.sweep(*bad).returncode, 1)
-        baseline = os.path.realpath(self.latest())
-        for place in (baseline, os.path.join(baseline, "findings.json")):
-            done = self.sweep(*bad, "--baseline", place)
-            self.assertEqual(done.returncode, 0, done.stdout)
-            self.assertIn("nothing new", done.stdout)
-        done = self.sweep(*bad, "--baseline", self.latest())
-        self.assertEqual(done.returncode, 0, done.stdout)
-        os.mkdir(self.path("clean"))
-        self.write("clean/findings.json",
-                   '{"format":"wringer-findings-1","runs":1,"kinds":[]}')
-        done = self.sweep(*bad, "--baseline", self.path("clean"))
-        self.assertEqual(done.returncode, 1, done.stdout)
-
-    def test_old_sweeps_are_removed_but_not_the_baseline(self):
+    def test_old_sweeps_are_removed_unless_they_have_failures(self):
         folders = []
-        for _ in range(2):
-            self.sweep(self.tiny, "--runs", "1")
+        for flags in [], MUTANT, ["--keep-runs", "1"]:
+            self.sweep(self.tiny, "--runs", "2", *flags)
             folders.append(os.path.realpath(self.latest()))
-        self.sweep(self.tiny, "--runs", "1", "--keep-runs", "1", "--baseline",
-                   os.path.join(folders[1], "findings.json"))
-        self.assertEqual([os.path.exists(f) for f in folders], [False, True])
-
-    def test_failing_seeds_enter_the_corpus_and_run_first(self):
-        corpus = self.path("seeds")
-        self.sweep(self.tiny, *MUTANT, "--seeds", "900..902", "--corpus",
-                   corpus)
-        with open(corpus, encoding="utf-8") as file:
-            self.assertIn("tiny.toml 0x38", file.read())
-        done = self.sweep(self.tiny, "--runs", "1", "--corpus", corpus,
-                          "--jsonl")
-        self.assertIn('"seed":"0x38', done.stdout)
-
-    def test_a_seed_of_the_corpus_is_found_under_another_path(self):
-        other = os.path.join(os.path.dirname(self.tiny), ".", os.path.basename(self.tiny))
-        seeds = self.write("seeds", f"{other} 0x38 safety/lost-ack\n")
-        done = self.sweep(self.tiny, "--runs", "1", "--jsonl", "--corpus", seeds)
-        self.assertIn('"seed":"0x38', done.stdout)
-
-    def test_seeds_of_a_swarm_are_drawn_again(self):
-        seeds = self.path("a file of seeds")
-        bug = ["--set", 'mutants=["raft_truncates_always"]']
-        swarm = ["--swarm", "--set", "replication.model=raft"]
-        self.sweep(*swarm, *bug, "--seeds", "1..8", "--corpus", seeds)
-        with open(seeds, encoding="utf-8") as file:
-            kept = [line for line in file if not line.startswith("#")]
-        self.assertTrue(kept)
-        self.assertIn(" --swarm --set replication.model=raft --set ", kept[0])
-        for verb in ("verify", "prune"):
-            done = test_util.wringer("corpus", verb, "--seeds-file", seeds)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn(f"0 of {len(kept)} seed{'s' * (len(kept) != 1)} dropped", done.stdout)
-        done = self.sweep(*swarm, "--runs", "1", "--jsonl", "--corpus", seeds)
-        self.assertIn(f'"seed":"{kept[0].split()[1]}"', done.stdout)
+        self.assertEqual([os.path.exists(f) for f in folders], [False, True, True])
 
 
 class Page(InScratch):
@@ -391,15 +296,12 @@ class Page(InScratch):
         with open(self.latest("report.html"), encoding="utf-8") as page:
             self.assertIn("--seeds 1..5<", page.read())
 
-    def test_the_page_has_each_kind_of_failure_and_its_command(self):
-        page = self.path("out.html")
-        done = self.sweep(self.tiny, *MUTANT, "--seeds", "1..3", "--html", page)
-        self.assertEqual(done.returncode, 1, done.stderr)
-        with open(page, encoding="utf-8") as file:
-            text = file.read()
-        for words in ("FAIL", "Failure buckets", "wringer replay",
-                      "Coverage probes"):
-            self.assertIn(words, text)
+    def test_a_page_links_only_to_files_below_its_directory(self):
+        os.mkdir(self.path("elsewhere"))
+        for name, links in ("above.html", 3), ("elsewhere/page.html", 0):
+            self.sweep(self.tiny, *MUTANT, "--seeds", "1..3", "--html", self.path(name))
+            self.assertEqual([os.path.exists(link) for link in test_util.links_of(self.path(name))], [True] * links)
+            self.assertIn("wringer replay", pathlib.Path(self.path(name)).read_text(encoding="utf-8"))
 
 
 class ForCi(InScratch):
@@ -408,7 +310,7 @@ class ForCi(InScratch):
         done = self.sweep(self.tiny, self.write("other.toml", TINY), "--runs", "1", "--junit", junit)
         self.assertEqual(done.returncode, 4, done.stdout)
         failure = xml.etree.ElementTree.parse(junit).find(".//failure")
-        self.assertIn("inconclusive", failure.text)
+        self.assertIn("INCONCLUSIVE", failure.get("message"))
 
     def test_junit_is_xml_with_a_case_a_scenario(self):
         junit = self.path("out.xml")
@@ -426,8 +328,8 @@ class ForCi(InScratch):
         self.assertIn("seed", failures[0].text.lower())
         for path, other in (self.tiny, bad), (bad, self.tiny):
             text = cases[path].find("failure").text
-            self.assertIn(f"Scenario  {path}\n", text)
-            self.assertNotIn(other, text)
+            self.assertIn(f" run {path} --seed ", text)
+            self.assertNotIn(f" run {other} --seed ", text)
 
     def test_github_gets_annotations_and_a_summary(self):
         page = self.path("summary.md")
@@ -488,7 +390,7 @@ class ForCi(InScratch):
 
     def test_mistakes_are_two_and_nothing_runs(self):
         for args in ([], [self.tiny, "--resume", "x"], ["--resume", "no/where"],
-                     [self.tiny, "--baseline", "no/where"], ["no/such.toml"],
+                     ["no/such.toml"],
                      [self.tiny, "--seeds", "9..1"], [self.tiny, "--for", "3"],
                      [self.tiny, "--worker-memory", "lots"],
                      ["--html", self.write("a.toml", TINY), self.tiny, "--runs", "1"],

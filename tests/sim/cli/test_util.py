@@ -1,11 +1,14 @@
 """Helpers for the tests of the command line."""
 import glob
+import html
 import json
 import os
+import re
 import subprocess
 import tempfile
 import tomllib
 import unittest
+import urllib.parse
 
 WRINGER = ""
 SOURCE = ""
@@ -84,6 +87,14 @@ class InScratch(unittest.TestCase):
 
     def latest(self, name=""):
         return os.path.join(self.results, "latest", name)
+
+
+def links_of(page):
+    """The paths of the files to which an HTML file links."""
+    with open(page, encoding="utf-8") as file:
+        body = re.search(r"(?s)<main.*?</main>", file.read())[0]
+    return [os.path.join(os.path.dirname(page), urllib.parse.unquote(html.unescape(link)))
+            for link in re.findall(r'<a [^>]*href="(?!#|\w+:)([^"]+)"', body)]
 
 
 def records(results):

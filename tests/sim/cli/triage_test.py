@@ -9,6 +9,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import sys
 import unittest
 
@@ -58,28 +59,40 @@ class Triage(test_util.InScratch):
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         return json.loads(done.stdout)["verdict"]
 
-    def circumstance(self, scenario, *settings):
-        words = [word for setting in settings for word in ("--set", setting)]
-        told = test_util.wringer("sweep", scenario, "--seeds", "1..1", *words, "--jsonl", "--out", self.results)
-        self.assertEqual(told.returncode, 1, told.stdout + told.stderr)
-        return json.loads(told.stdout)["circumstance"]
+    def buckets(self, *words):
+        return self.sweep_json(*words, "--reruns", "0")[1]["buckets"]
+
+    def signature(self, scenario, *settings):
+        bucket, = self.buckets(scenario, *ONE_SEED, *(word for setting in settings for word in ("--set", setting)))
+        return bucket["signature"]
+
+    def new_signatures(self, scenario, known, *words):
+        """Sweeps the scenario with one row of known.match."""
+        os.makedirs(self.path("kept"), exist_ok=True)
+        self.write("kept/known.toml", test_util.TINY.replace("[run]", f"known.match = [{known}]\nregression = "
+                   f'{{ violation = "safety/lost-ack", scenarios = ["{os.path.basename(scenario)}"] }}\nseed = 1\n[run]'))
+        return [bucket["signature"] for bucket in self.buckets(scenario, *ONE_SEED, *words)]
+
+    def copy(self, path):
+        return shutil.copy(os.path.join(test_util.SOURCE, path), self.folder)
 
     def observations(self, *words):
-        told = json.loads(test_util.wringer("explain", *words, "--json").stdout)
+        told = json.loads(test_util.wringer("replay", *words, "--json").stdout)["failure"]
         return {one["title"]: "\n".join(one["lines"]) for one in told["observations"]}
 
     def bug_report(self, *words):
-        done = test_util.wringer("run", *words, "--cause-runs", "0", "--out", self.results)
+        done = test_util.wringer("run", *words, "--reruns", "0", "--out", self.results)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         return self.found("bug-report.md").read_text(encoding="utf-8")
 
 
 class Buckets(Triage):
-    def test_an_exit_is_named_by_its_error_and_not_by_its_last_line(self):
-        scenario = self.shell("sleep 1; echo '[ERROR] bad node id'; echo 'error: connection closed'; echo '[INFO] bye'; exit 1")
-        self.assertIn("exited with code 1 after printing: [ERROR] bad node id", self.verdict(scenario)["violations"][0]["summary"])
-        scenario = self.shell("sleep 1; echo 'Error loading a plugin'; echo 'Bad file format'; exit 1")
-        self.assertIn("exited with code 1 after printing: Bad file format", self.verdict(scenario)["violations"][0]["summary"])
+    def test_an_exit_is_named_by_its_last_line_whatever_it_says(self):
+        for last in "the info file is empty", "Shutting down...":
+            scenario = self.shell(f"echo '[ERROR] no plugin'; sleep 1; echo '{last}'; exit 1")
+            self.assertEqual(self.signature(scenario), {"rule": "liveness/halt", "exit": 1, "log": last})
+            self.assertRegex(self.found("trace.txt").read_text(encoding="utf-8"), r"node\.log +" + last)
+            self.assertIn("exited with code 1 after printing: " + last, self.verdict(scenario)["violations"][0]["summary"])
 
     def test_a_line_without_a_newline_names_a_halt_only_if_it_is_the_newest(self):
         for script in "printf starting >&2; echo no manifest", "printf starting; echo no manifest >&2", "echo starting; printf 'no manifest' >&2":
@@ -88,51 +101,40 @@ class Buckets(Triage):
 
     def test_the_numbers_in_a_long_message_do_not_change_its_bucket(self):
         scenario = self.shell(f"sleep 1; echo bad offset $(coin && echo 7 || echo 70000) {'see the manual ' * 30}; exit 1")
-        self.assertEqual(len(self.sweep_json(scenario, "--seeds", "1..8")[1]["kinds"]), 1)
+        self.assertEqual(len(self.buckets(scenario, "--seeds", "1..8")), 1)
 
-    def test_a_farewell_or_an_earlier_process_does_not_name_a_halt(self):
-        scenario = self.shell("sleep 1; echo index is out of order; echo Shutting down...; exit 1")
-        self.assertIn("after printing: index is out of order", self.verdict(scenario)["violations"][0]["summary"])
+    def test_an_earlier_process_does_not_name_a_halt(self):
         text = SHELL % ('faults.timeline = [{ at = "500ms", do = "crash", node = "n1", for = "1ms" }]', "exec sleep 99")
         scenario = self.write("silent.toml", text.replace("echo W", "[ -e f ] && kill -SEGV $$; touch f; echo W"))
         self.assertNotIn("after printing:", self.verdict(scenario)["violations"][0]["summary"])
 
     def test_one_kind_of_phantom_does_not_hide_another(self):
-        words = [PLANTED, "--seeds", "1..1", "--set"]
-        kind, = self.sweep_json(*words, "options.bug.value=swaps")[1]["kinds"]
-        self.assertEqual(kind["message"], "the value of another key")
-        done = self.sweep(*words, "options.bug.value=swaps,empties", "--baseline", os.path.realpath(self.latest()))
-        self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertIn("a corrupt value", done.stdout)
-
-    def test_a_known_failure_that_becomes_frequent_is_new(self):
-        script = "if %s; then echo WRINGER always false it holds; fi; exec sleep 99"
-        self.sweep(self.shell(script % "coin && coin"), "--seeds", "1..24")
-        done = self.sweep(self.shell(script % "true"), "--seeds", "1..24", "--baseline", os.path.realpath(self.latest()))
-        self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertRegex(done.stdout, r"now in 24 of 24 runs, previously in \d+ of 24")
+        self.assertEqual(self.signature(PLANTED, "options.bug.value=swaps")["fate"], "other-key")
+        new, = self.new_signatures(self.copy(PLANTED), '{ rule = "safety/phantom", fate = "other-key" }',
+                                   "--set", "options.bug.value=swaps,empties")
+        self.assertEqual(new["fate"], "no-write")
 
     def test_each_panic_has_one_bucket_with_several_examples(self):
         scenario = self.shell(f"sleep 1.9; if coin; then {PANIC % 'gap'}; else {PANIC % 'nil map'}; fi")
-        code, summary = self.sweep_json(scenario, "--seeds", "1..8")
+        code, summary = self.sweep_json(scenario, "--seeds", "1..8", "--reruns", "0")
         self.assertEqual(code, 1)
-        self.assertEqual(sorted(kind["message"] for kind in summary["kinds"]),
+        self.assertEqual(sorted(bucket["signature"]["log"] for bucket in summary["buckets"]),
                          ["panic: gap at # (in main.load)", "panic: nil map at # (in main.load)"])
-        for kind in summary["kinds"]:
-            self.assertIn("after printing: panic: ", kind["summary"])
-            self.assertEqual(len(kind["examples"]), min(3, kind["count"]))
-            self.assertEqual(kind["examples"][0]["seed"], kind["seed"])
+        for bucket in summary["buckets"]:
+            self.assertIn("after printing: panic: ", bucket["summary"])
+            self.assertEqual(len(bucket["examples"]), min(3, bucket["count"]))
+            self.assertEqual(bucket["examples"][0]["seed"], bucket["seed"])
 
     def test_the_function_tells_equal_exceptions_apart(self):
-        kinds = self.sweep_json(DATA + "two-exceptions.toml", "--seeds", "1..8")[1]["kinds"]
-        self.assertEqual(sorted(kind["message"] for kind in kinds),
+        buckets = self.buckets(DATA + "two-exceptions.toml", "--seeds", "1..8")
+        self.assertEqual(sorted(bucket["signature"]["log"] for bucket in buckets),
                          ["ValueError: entry # is missing (in compact)", "ValueError: entry # is missing (in replay)"])
 
     def test_places_and_causes_split_a_bucket_and_data_does_not(self):
         def buckets(first, second):
             scenarios = [self.shell(f"sleep 1; printf '%b\\n' \"{text}\"; exit 1", name=f"{i}.toml")
                          for i, text in enumerate((first, second))]
-            return sum(kind["status"] != "gone" for kind in self.sweep_json(*scenarios, "--seeds", "1..1")[1]["kinds"])
+            return len(self.buckets(*scenarios, *ONE_SEED))
         for template, first, second, expected in (
                 ("thread main panicked at src/raft.rs:{}:5:\\ncalled unwrap() on None", 10, 733, 2),
                 ("Assertion failed at db.c:{}", 120, 877, 2),
@@ -143,17 +145,17 @@ class Buckets(Triage):
 
     def test_exit_codes_split_a_bucket_with_one_farewell(self):
         scenario = self.shell("sleep 1; echo bye; if coin; then exit 3; else exit 4; fi")
-        self.assertEqual(len(self.sweep_json(scenario, "--seeds", "1..6")[1]["kinds"]), 2)
+        self.assertEqual(len(self.buckets(scenario, "--seeds", "1..6")), 2)
 
     def test_the_assertion_splits_aborts_with_one_stack(self):
-        scenario = self.shell("sleep 1; if coin; then echo Assertion term failed; else echo Assertion vote failed; fi; kill -ABRT $$")
-        self.assertEqual(len(self.sweep_json(scenario, "--seeds", "1..6")[1]["kinds"]), 2)
+        scenario = self.shell("sleep 1; echo \"db: Assertion \\`$(coin && echo term || echo vote)' failed.\"; kill -ABRT $$")
+        self.assertEqual(len(self.buckets(scenario, "--seeds", "1..6")), 2)
 
     def test_the_last_line_before_a_signal_does_not_split_a_bucket(self):
         scenario = self.shell("if coin; then echo heads; else echo tails; fi; sleep 1; kill -SEGV $$")
-        kinds = self.sweep_json(scenario, "--seeds", "1..6")[1]["kinds"]
-        self.assertEqual([kind["count"] for kind in kinds], [6])
-        self.assertIn("SIGSEGV", kinds[0]["message"])
+        buckets = self.buckets(scenario, "--seeds", "1..6")
+        self.assertEqual([bucket["count"] for bucket in buckets], [6])
+        self.assertEqual(buckets[0]["signature"]["signal"], "SIGSEGV")
 
     def test_a_panic_of_an_earlier_process_is_not_blamed(self):
         crash = 'faults.timeline = [{ at = "500ms", do = "crash", node = "n1", for = "1ms" }]'
@@ -163,21 +165,19 @@ class Buckets(Triage):
         self.assertIn("exited with code 3 after printing: cannot open the lock", summary)
 
     def test_a_bucket_has_the_same_name_in_every_sweep_and_in_a_single_run(self):
-        first, second = (self.sweep_json(TORN, "--seeds", seed)[1]["kinds"][0] for seed in ("1..1", "2..2"))
+        first, second = (self.buckets(TORN, "--seeds", seed)[0] for seed in ("1..1", "2..2"))
         self.assertEqual(first["name"], second["name"])
         self.assertEqual(self.verdict(TORN, "--seed", "3")["fingerprint"], first["fingerprint"])
 
-    def test_an_outage_without_a_log_line_is_told_by_its_error(self):
-        text = pathlib.Path(test_util.SOURCE, TORN).read_text(encoding="utf-8").replace('print("ERROR', 'str and ("')
-        scenario = self.write("silent.toml", text)
-        kind, = self.sweep_json(scenario, "--seeds", "1..1")[1]["kinds"]
-        self.assertEqual(kind["circumstance"], "error: store is offline")
+    def test_lines_that_wringer_logs_are_in_no_signature(self):
+        script = "[ -e second ] && { sh -c 'kill -SEGV $$' 2>/dev/null; exec sleep 999; } 2>/dev/null; touch second; echo ready; exec sleep 999"
+        faults = 'expect.crashes = ["sh"]\nfaults.timeline = [{ at = "1s", do = "crash", node = "n1", for = "1ms" }]'
+        scenario = self.write("silent.toml", SHELL % (faults, script) + 'ready = { log = "ready" }\n')
+        self.assertEqual(self.signature(scenario), {"rule": "liveness/not-ready"})
+        self.assertIn("[wringer] sh died of SIGSEGV", self.found("report.html").read_text(encoding="utf-8"))
 
-    def test_two_silent_hangs_are_told_apart_by_their_stacks(self):
-        stacks = {bug: self.circumstance(SILENT, "options.bug.value=" + bug) for bug in ("sleeps", "pauses")}
-        self.assertRegex(stacks["sleeps"], r"blocked in \w*sleep")
-        self.assertRegex(stacks["pauses"], r"blocked in \w*pause")
-        found = self.observations(SILENT, "--set", "options.bug.value=pauses", "--cause-runs", "0")
+    def test_a_silent_hang_shows_its_stack(self):
+        found = self.observations(SILENT, "--set", "options.bug.value=pauses", "--reruns", "0")
         self.assertRegex(found["Where programs were blocked at the end"], r"n1  \w*pause < ")
 
     def test_a_loss_by_a_power_failure_does_not_hide_a_loss_by_a_crash(self):
@@ -187,44 +187,29 @@ class Buckets(Triage):
         self.assertEqual((by_crash["violation"], by_power["violation"]), ("safety/lost-ack", "safety/lost-ack"))
         self.assertNotEqual(by_crash["fingerprint"], by_power["fingerprint"])
 
-    def test_silent_losses_after_the_same_fault_have_a_bucket_each(self):
-        for bug, circumstance in (("log-unsynced", "a crash dropped unsynced writes to log"),
-                                  ("snapshot-unsynced", "a crash dropped unsynced writes to snapshot"),
-                                  ("rename-unsynced", "a crash undid the creation or rename of snapshot"),
-                                  ("buffers", "the value had not been written to a file yet"),
-                                  ("snapshot-omits", "the value was removed from log, but later values were kept"),
-                                  ("replay-stops", "the value was still in log after the crash")):
-            self.assertEqual(self.circumstance(SILENT, "options.bug.value=" + bug), circumstance)
+    def test_a_silent_loss_is_filed_under_its_fate(self):
+        for bug, fate in (("log-unsynced", "unsynced"), ("snapshot-unsynced", "unsynced"), ("rename-unsynced", "unsynced-name"),
+                          ("buffers", "not-written"), ("snapshot-omits", "omitted"), ("replay-stops", "kept")):
+            self.assertEqual(self.signature(SILENT, "options.bug.value=" + bug), {"rule": "safety/lost-ack", "fate": fate})
 
-    def test_two_off_by_one_errors_in_one_log_have_a_bucket_each(self):
+    def test_the_position_of_a_lost_value_does_not_split_a_bucket(self):
         for end in "first", "last":
-            self.assertEqual(self.circumstance(SILENT, f"options.bug.value=replay-skips-{end}", MANY_KEYS, ONLY_PUTS),
-                             f"the value was still in log after the crash, as its {end} value")
+            self.assertEqual(self.signature(SILENT, f"options.bug.value=replay-skips-{end}", MANY_KEYS, ONLY_PUTS)["fate"], "kept")
+            self.assertIn(f"was the {end} value in /log", self.found("report.json").read_text(encoding="utf-8"))
 
-    def test_lost_deletes_have_a_bucket(self):
-        self.assertEqual(self.circumstance(SILENT, "options.bug.value=deletes-unlogged", "workload.keys.count=30",
-                                           "workload.mix.delete=80"), "only deletes were lost")
+    def test_a_lost_delete_has_no_fate(self):
+        self.assertEqual(self.signature(SILENT, "options.bug.value=deletes-unlogged", "workload.keys.count=30",
+                                        "workload.mix.delete=80"), {"rule": "safety/lost-ack"})
 
     def test_the_files_of_a_program_that_exits_by_itself_are_searched(self):
         text = pathlib.Path(test_util.SOURCE, SILENT).read_text(encoding="utf-8")
         scenario = self.write("exits.toml", text.replace("ready =", 'restart = "always"\nready ='))
-        self.assertEqual(self.circumstance(scenario, "options.bug.value=buffers,exits", "faults.timeline=[]"),
-                         "the value had not been written to a file yet")
+        self.assertEqual(self.signature(scenario, "options.bug.value=buffers,exits", "faults.timeline=[]")["fate"], "not-written")
 
-    def test_a_known_lost_write_does_not_hide_another_in_the_same_run(self):
-        words = [SILENT, "--seeds", "1..1", "--set"]
-        self.sweep(*words, "options.bug.value=snapshot-unsynced")
-        baseline = ["--baseline", os.path.realpath(self.latest())]
-        self.assertEqual(self.sweep(*words, "options.bug.value=snapshot-unsynced", *baseline).returncode, 0)
-        done = self.sweep(*words, "options.bug.value=log-unsynced,snapshot-unsynced", *baseline)
-        self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertIn("now also safety/lost-ack: a crash dropped unsynced writes to log", " ".join(done.stdout.split()))
-
-    def test_a_known_bucket_in_another_scenario_says_why_it_is_new(self):
-        script = "echo WRINGER always false it holds; exec sleep 99"
-        self.sweep(self.shell(script), "--seeds", "1..1")
-        done = self.sweep(self.shell(script, name="other.toml"), "--seeds", "1..1", "--baseline", os.path.realpath(self.latest()))
-        self.assertIn("the baseline has it only for other scenarios", " ".join(done.stdout.split()))
+    def test_a_known_lost_write_does_not_hide_another_fate(self):
+        known = self.copy(SILENT), '{ rule = "safety/lost-ack", fate = "unsynced" }, { rule = "safety/non-linearizable" }', "--set"
+        self.assertEqual(self.new_signatures(*known, "options.bug.value=snapshot-unsynced"), [])
+        self.assertEqual(self.new_signatures(*known, "options.bug.value=rename-unsynced")[0]["fate"], "unsynced-name")
 
     def test_the_saved_example_is_the_most_severe_run(self):
         # The second scenario has more events, and its node never returns to service.
@@ -233,59 +218,37 @@ class Buckets(Triage):
         text = SHELL % ('faults.timeline = [{ at = "1s", do = "crash", node = "n1", for = "1ms" }]',
                         "[ -e second ] && exec sleep 999; touch second; echo ready; " + known)
         severe = self.write("severe.toml", text + 'ready = { log = "ready" }\n')
-        kind, = self.sweep_json(mild, severe, "--seeds", "1..1")[1]["kinds"]
-        self.assertEqual([example["scenario"] for example in kind["examples"]], [severe, mild])
-        self.assertIn("ready", self.found("scenario.toml").read_text(encoding="utf-8"))
+        bucket, = self.buckets(mild, severe, "--seeds", "1..1")
+        self.assertEqual([example["scenario"] for example in bucket["examples"]], [severe, mild])
+        self.assertIn("ready", self.found("capsule.toml").read_text(encoding="utf-8"))
 
     def test_a_known_crash_does_not_hide_the_next_one(self):
         script = "[ -e second ] && { sleep 0.1; %s; }; touch second; sleep 1; echo 'panic: known'; exit 2"
-        known = self.shell(script % "exec sleep 99")
-        self.assertEqual(self.sweep(known, "--seeds", "1..1").returncode, 1)
-        baseline = os.path.realpath(self.latest())
-        done = self.sweep(self.shell(script % "echo 'panic: fresh'; exit 2"), "--seeds", "1..1", "--baseline", baseline)
-        self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertIn("now also liveness/halt: panic: fresh", done.stdout)
+        known = '{ rule = "liveness/halt", log = "panic: known" }'
+        self.assertEqual(self.new_signatures(self.shell(script % "exec sleep 99"), known), [])
+        new, = self.new_signatures(self.shell(script % "echo 'panic: fresh'; exit 2"), known)
+        self.assertEqual(new["log"], "panic: fresh")
 
-    def test_outages_of_our_database_are_told_apart(self):
-        circumstances = {}
-        for bug in "pb_reads_wait_for_dead", "raft_transfer_never_ends":
-            text = pathlib.Path(test_util.SOURCE, f"scenarios/mutants/{bug}.toml").read_text(encoding="utf-8")
-            scenario = self.write("bug.toml", re.sub(r"(?m)^(expect.)?violation *=.*", "", text))
-            circumstances[bug] = self.sweep_json(scenario, "--seeds", "1..1")[1]["kinds"][0]["circumstance"]
-        self.assertRegex(circumstances["pb_reads_wait_for_dead"], "^primary.backup.*only reads fail")
-        self.assertRegex(circumstances["raft_transfer_never_ends"], "^raft")
+    def test_the_struck_file_does_not_split_a_bucket(self):
+        bucket, = self.buckets(*(self.shell(PAIRS, STRIKE % f"{pair}.tmp", f"{pair}.toml") for pair in "ab"), *ONE_SEED)
+        self.assertEqual((bucket["signature"], bucket["count"]), ({"rule": "safety/always", "name": "files match"}, 2))
 
-    def test_the_struck_file_tells_two_silent_bugs_apart(self):
-        scenarios = [self.shell(PAIRS, STRIKE % f"{pair}.tmp", f"{pair}.toml") for pair in "ab"]
-        kinds = self.sweep_json(*scenarios, "--seeds", "1..2")[1]["kinds"]
-        self.assertEqual(sorted((kind["circumstance"], kind["count"]) for kind in kinds),
-                         [("fault at file a.tmp", 2), ("fault at file b.tmp", 2)])
-
-    def test_a_struck_file_on_another_node_does_not_split_a_bucket(self):
-        writer = "while sleep 0.3; do for pair in a b; do echo > $pair.tmp; mv $pair.tmp $pair.sum; done; done"
-        other = '[[guests]]\nnodes = ["n2"]\nrun = "sleep 1; echo WRINGER always false it holds; exec sleep 99"\n'
-        scenarios = [self.write(f"{pair}.toml", SHELL % (STRIKE % f"{pair}.tmp", writer) + other) for pair in "ab"]
-        kinds = self.sweep_json(*scenarios, "--seeds", "1..1")[1]["kinds"]
-        self.assertEqual([(kind["message"], kind["count"]) for kind in kinds], [("it holds", 2)])
-
-    def test_an_outage_is_filed_under_its_new_log_error(self):
-        kind, = self.sweep_json(TORN, "--seeds", "1..3")[1]["kinds"]
-        self.assertEqual((kind["circumstance"], kind["count"]), ("log: ERROR: checksum mismatch in # keys", 3))
+    def test_an_outage_is_filed_under_its_first_new_line(self):
+        bucket, = self.buckets(TORN, "--seeds", "1..3")
+        self.assertEqual((bucket["signature"]["log"], bucket["count"]), ("recovered # keys", 3))
 
     def test_a_known_assertion_does_not_hide_a_new_one(self):
         known = "sleep 1; echo WRINGER always false known; sleep 0.1; %s exec sleep 99"
-        self.assertEqual(self.sweep(self.shell(known % ""), "--seeds", "1..2").returncode, 1)
-        words = ["--seeds", "1..2", "--baseline", os.path.realpath(self.latest())]
-        self.assertEqual(self.sweep(self.shell(known % ""), *words).returncode, 0)
-        done = self.sweep(self.shell(known % "echo WRINGER always false fresh;"), *words)
-        self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertIn("now also safety/always: fresh", done.stdout)
+        row = '{ rule = "safety/always", name = "known" }'
+        self.assertEqual(self.new_signatures(self.shell(known % ""), row), [])
+        self.assertEqual(self.new_signatures(self.shell(known % "echo WRINGER always false fresh;"), row),
+                         [{"rule": "safety/always", "name": "fresh"}])
 
 
 class LogErrors(Triage):
-    """A node that never becomes ready again is filed under the error that explains it."""
+    """A node that never becomes ready again is filed under the first new line of its last start."""
 
-    def circumstance(self, *starts):
+    def first_line(self, *starts):
         """The node runs one of `starts` after each start, and is ready only after the first."""
         crashes = ", ".join(f'{{ at = "{300 * i}ms", do = "crash", node = "n1", for = "1ms" }}'
                             for i in range(1, len(starts)))
@@ -293,25 +256,21 @@ class LogErrors(Triage):
         script = (f"echo >> starts; case $(wc -l < starts) in {cases} esac\n"
                   "[ $(wc -l < starts) = 1 ] && echo ready; exec sleep 999")
         text = SHELL % (f"faults.timeline = [{crashes}]", script) + 'ready = { log = "ready" }\n'
-        kind = self.sweep_json(self.write("starts.toml", text), "--seeds", "1..1")[1]["kinds"][0]
-        self.assertEqual(kind["violation"], "liveness/not-ready")
-        return kind["circumstance"]
+        signature = self.signature(self.write("starts.toml", text))
+        self.assertEqual(signature["rule"], "liveness/not-ready")
+        return signature["log"]
 
     def test_an_error_of_every_start_is_ignored(self):
         usual = "echo ERROR no license file"
-        self.assertEqual(self.circumstance(usual, usual + "; echo ERROR bad header"), "log: ERROR bad header")
+        self.assertEqual(self.first_line(usual, usual + "; echo ERROR bad header"), "ERROR bad header")
 
-    def test_an_error_outranks_an_earlier_warning(self):
-        self.assertEqual(self.circumstance("true", "echo WARN torn tail; echo ERROR bad header; echo ERROR giving up"),
-                         "log: ERROR bad header")
-
-    def test_any_other_error_outranks_a_connection_error(self):
-        self.assertEqual(self.circumstance("true", "echo ERROR connection refused; echo ERROR bad header"),
-                         "log: ERROR bad header")
+    def test_the_words_of_a_line_do_not_matter(self):
+        for line in "WARN torn tail", "ERROR connection refused":
+            self.assertEqual(self.first_line("true", f"echo {line}; echo ERROR bad header"), line)
 
     def test_an_error_of_an_earlier_start_is_ignored(self):
-        self.assertEqual(self.circumstance("true", "echo ERROR stale lock", "echo ERROR bad header"),
-                         "log: ERROR bad header")
+        self.assertEqual(self.first_line("true", "echo ERROR stale lock", "echo ERROR bad header"),
+                         "ERROR bad header")
 
 
 class Claims(Triage):
@@ -321,8 +280,8 @@ class Claims(Triage):
         self.assertNotIn("safety/lost-ack", [one["id"] for one in violations])
 
     def test_a_stale_replica_has_one_bucket(self):
-        kinds = self.sweep_json(REPLICA, "--seeds", "4..7")[1]["kinds"]
-        self.assertEqual([(kind["violation"], kind["count"]) for kind in kinds], [("safety/stale-read", 4)])
+        buckets = self.buckets(REPLICA, "--seeds", "4..7")
+        self.assertEqual([(bucket["violation"], bucket["count"]) for bucket in buckets], [("safety/stale-read", 4)])
 
     def test_a_stale_replica_is_not_a_lost_write(self):
         for seed in "1", "2", "3":
@@ -332,14 +291,14 @@ class Claims(Triage):
             self.assertNotIn("safety/lost-ack", [one["id"] for one in violations])
 
     def test_a_rule_of_our_database_is_not_blamed_for_a_program(self):
-        done = test_util.wringer("explain", DATA + "refuses-writes-for-a-while.toml", "--cause-runs", "0")
+        done = test_util.wringer("replay", "-v", DATA + "refuses-writes-for-a-while.toml", "--reruns", "0")
         self.assertIn("result: failed: read-only mode", done.stdout)
         self.assertNotIn("disk.capacity", done.stdout)
 
     def test_a_failure_that_any_crash_causes_is_not_called_a_narrow_window(self):
         crash = 'faults.timeline = [{ at = "500ms", do = "crash", node = "n1", for = "1ms" }]'
         scenario = self.shell("[ -e second ] && echo WRINGER always false one start; touch second; exec sleep 99", crash)
-        said = " ".join(test_util.wringer("explain", scenario, "--seed", "1").stdout.split())
+        said = " ".join(test_util.wringer("replay", "-v", scenario, "--seed", "1").stdout.split())
         self.assertIn("It also occurs if the last crash happens 30 ms earlier or later.", said)
 
 
@@ -361,12 +320,12 @@ class Properties(Triage):
     def test_expected_violations_are_not_counted_as_passed(self):
         wal, update = (f"scenarios/gallery/{name}.toml" for name in ("unsynced-wal", "lost-update"))
         done = self.sweep(wal, update, *ONE_SEED)
-        self.assertIn("0 passed, 0 failed, 0 inconclusive, 2 expected violations", done.stdout)
+        self.assertIn("0 passed, 0 failed, 2 expected violations", done.stdout)
         self.assertRegex(done.stdout, r"(?m)^EXPECTED VIOLATION ")
         self.assertNotIn("PASS", done.stdout)
         self.sweep(wal, *ONE_SEED, "--junit", self.path("junit.xml"))
         self.assertIn('name="expected_violations" value="1"', pathlib.Path(self.path("junit.xml")).read_text(encoding="utf-8"))
-        self.assertRegex(self.sweep(wal, self.tiny, *ONE_SEED).stdout, r"(?m)^PASS .* 1 expected violation$")
+        self.assertRegex(self.sweep(wal, self.tiny, *ONE_SEED).stdout, r"(?s)1 passed, 0 failed, 1 expected violation\n.*\nPASS ")
         self.assertEqual(json.loads(self.sweep(wal, *ONE_SEED, "--jsonl").stdout)["expected"], "safety/lost-ack")
 
     def test_a_violation_that_is_allowed_is_neither_passing_nor_untested(self):
@@ -376,56 +335,53 @@ class Properties(Triage):
             row, = (row for row in self.sweep_json(scenario, *ONE_SEED)[1]["properties"] if row["name"] == rule)
             self.assertEqual([row[key] for key in ("status", "passed", "allowed", "untested")], ["allowed", 0, 1, 0])
             text = self.sweep(scenario, *ONE_SEED).stdout
-            self.assertRegex(text, "(?m)^ allowed .*" + rule)
-            self.assertNotRegex(text, "(?m)^ untested .*" + rule)
+            self.assertRegex(text, "(?s)  permitted .*" + ("lost acknowledged writes" if "lost" in rule else rule))
+            self.assertNotRegex(text, "(?m)^  not checked .*" + rule)
 
     def test_a_pass_names_the_violation_that_the_design_allows(self):
         done = test_util.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-expect", "--no-keep")
-        names = re.search(r"(?m)^PASS +allowed violations: (safety/[\w-]+), (safety/[\w-]+)", done.stdout).groups()
-        self.assertIn("safety/lost-ack", names)
-        for name in names:  # they can be copied into the scenario
-            done = test_util.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-keep", "--set", f"expect.violation={name}")
-            self.assertIn(f"EXPECTED VIOLATION   {name}", done.stdout)
+        self.assertRegex(done.stdout, r"(?m)^DATA LOST ")
+        done = test_util.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-expect", "--no-keep", "--json")
+        name = json.loads(done.stdout)["failure"]["violation"]  # it can be copied into the scenario
+        done = test_util.wringer("run", "scenarios/gallery/unsynced-wal.toml", "--no-keep", "--set", f"expect.violation={name}")
+        self.assertIn("EXPECTED VIOLATION   safety/lost-ack", done.stdout)
 
     def test_a_pass_names_the_main_checks_that_it_omits(self):
         scenario = self.write("calm.toml", 'name = "calm"\nseed = 1\nrun.length = "1s"\nreplication.model = "raft"\n')
-        self.assertNotIn("not guaranteed", test_util.wringer("run", scenario, "--no-keep").stdout)
+        self.assertNotIn("linearizability", test_util.wringer("run", scenario, "--no-keep").stdout)
         done = test_util.wringer("run", scenario, "--no-keep", "--set", "expect.consistency=none")
-        self.assertRegex(done.stdout, "· linearizability, durability +not guaranteed")
+        self.assertRegex(done.stdout, "· not checked +linearizability, durability")
 
-    def test_a_violation_that_did_not_appear_was_not_detected(self):
+    def test_a_violation_that_did_not_appear_is_named(self):
         text = self.sweep("scenarios/gallery/async-failover.toml", *ONE_SEED, "--set", "replication.primary_backup.ack=sync").stdout
         self.assertIn("safety/lost-ack was expected and did not appear", text)
-        self.assertNotIn("detected by", text)
 
-    def test_a_bucket_names_the_check_that_failed_its_runs(self):
+    def test_a_bucket_names_the_violation_that_failed_its_runs(self):
         text = self.sweep("scenarios/gallery/async-failover.toml", *ONE_SEED, "--set", "expect.lost_acks=0",
                           "--set", "expect.violation=safety/stale-read").stdout
-        self.assertIn("detected by: check lost-acks", text)
+        self.assertRegex(text, "(?m)^FAIL .*lost")
 
     def test_an_outage_fails_every_rule_that_it_breaks(self):
         summary = self.sweep_json(PLANTED, "--seeds", "1..1", "--set", "options.bug.value=hangs")[1]
         failing = {row["name"] for row in summary["properties"] if row["status"] == "failing"}
         self.assertEqual(failing, {"liveness/unserved", "liveness/unavailable"})
 
-    def test_a_stack_does_not_break_the_markdown_table(self):
+    def test_output_of_a_program_is_no_markup_in_the_summary(self):
         self.sweep(self.shell("echo '<b>'; kill -SEGV $$"), "--seeds", "1..1")
         self.assertRegex(pathlib.Path(self.latest("summary.md")).read_text(encoding="utf-8"),
-                         r"(?m)^\| new .*SIGSEGV after printing: \\<b> \| .*\|$")
+                         r"(?m)^#### .*SIGSEGV.* after printing: \\<b>")
 
     def test_they_do_not_depend_on_the_number_of_workers(self):
         one, two = (self.sweep_json(self.tiny, *test_util.MUTANT, "--seeds", "1..8", "-j", jobs)[1] for jobs in "12")
         self.assertEqual(one["properties"], two["properties"])
         self.assertEqual(one["coverage_over_time"], two["coverage_over_time"])
-        self.assertEqual(one["kinds"][0]["examples"], two["kinds"][0]["examples"])
+        self.assertEqual(one["buckets"][0]["examples"], two["buckets"][0]["examples"])
 
     def test_the_commands_of_further_examples_repeat_their_failures(self):
-        kind, = self.sweep_json(self.tiny, *test_util.MUTANT, "--seeds", "1..4")[1]["kinds"]
-        commands = re.findall(r"Another example: .*\n  (.*)", self.found("KIND.txt").read_text(encoding="utf-8"))
-        self.assertEqual(len(commands), len(kind["examples"]) - 1)
-        for command in commands:
-            done = test_util.wringer(*shlex.split(command)[1:])
-            self.assertIn("FAIL   " + kind["violation"], done.stdout)
+        bucket, = self.buckets(self.tiny, *test_util.MUTANT, "--seeds", "1..4")
+        self.assertGreater(len(bucket["examples"]), 1)
+        for example in bucket["examples"]:
+            self.assertEqual(self.verdict(*shlex.split(example["repro"])[2:])["fingerprint"], bucket["fingerprint"])
 
     def test_each_assertion_has_its_counts_and_examples(self):
         scenario = self.shell("if coin; then echo WRINGER always true heads; else echo WRINGER always false tails; fi\n"
@@ -441,7 +397,7 @@ class Properties(Triage):
             self.assertEqual(tuple(rows[name][key] for key in ("status", "passed", "failed", "untested")), expected)
         seed = rows["always: tails"]["failing_example"]["seed"]
         self.assertEqual(test_util.wringer("run", scenario, "--seed", seed, "--no-keep").returncode, 1)
-        self.assertEqual(summary["coverage_over_time"]["failure buckets"], [int(seed, 16)])
+        self.assertEqual(summary["coverage_over_time"]["failures"], [int(seed)])
         page = pathlib.Path(self.latest("report.html")).read_text(encoding="utf-8")
         for words in "always: tails", "requires that a node halts only after a disk fault", "Coverage over time", 'class="curve"':
             self.assertIn(words, page)
@@ -450,9 +406,9 @@ class Properties(Triage):
 
 class Reports(Triage):
     def test_all_outputs_have_the_observations(self):
-        done = test_util.wringer("run", TORN, "--out", self.results)
+        done = test_util.wringer("run", TORN, "-v", "--out", self.results)
         self.assertEqual(done.returncode, 1, done.stderr)
-        outputs = [done.stdout, test_util.wringer("explain", TORN).stdout,
+        outputs = [done.stdout, test_util.wringer("replay", "-v", TORN).stdout,
                    *(self.found(name).read_text(encoding="utf-8") for name in ("report.html", "bug-report.md"))]
         for output in outputs:
             for words in ("the next syscall was rename sum.tmp", "rename to data", "ERROR: checksum mismatch",
@@ -471,41 +427,39 @@ class Reports(Triage):
         self.assertRegex(report, r"(?s)The last request in flight: client 1 calls get.*GET")
 
     def test_garbage_is_shown_with_its_bytes_and_the_option_that_causes_it(self):
-        output = test_util.wringer("run", PLANTED, "--set", "options.bug.value=garbles", "--out", self.results).stdout
+        output = test_util.wringer("run", PLANTED, "--set", "options.bug.value=garbles", "-v", "--out", self.results).stdout
         for words in "bug=garbles", "-> garbage", r"\xfe", "Prevented by --set options.bug.value=none":
             self.assertIn(words, output)
 
-    def test_lines_of_a_usual_recovery_are_not_new(self):
-        told = json.loads(test_util.wringer("explain", TORN, "--json").stdout)
-        new, = [one["lines"] for one in told["observations"] if "do not appear in similar passing runs" in one["title"]]
-        self.assertEqual(len(new), 1, new)
-        self.assertIn("checksum mismatch", new[0])
+    def test_the_log_excerpt_has_the_rare_line(self):
+        told = json.loads(test_util.wringer("replay", TORN, "--json").stdout)["failure"]
+        self.assertIn("checksum mismatch", json.dumps(told["log"]))
 
     def test_a_lost_write_names_the_dropped_data_and_its_bug_report_replays(self):
         done = test_util.wringer("run", REDIS, "--no-expect",
-                             "--cause-runs", "2", "--out", self.results)
-        self.assertIn("FAIL   safety/lost-ack: acknowledged write lost", done.stdout)
+                             "--reruns", "2", "--out", self.results)
+        self.assertIn("FAIL   safety/lost-ack: ", done.stdout)
         report = self.found("bug-report.md").read_text(encoding="utf-8")
         self.assertEqual(re.findall(r"(?m)^## (.*)", report), [
-            "Versions", "Configuration", "Steps to reproduce", "Expected result", "Actual result",
-            "Logs and observations", "Replay"])
+            "Result", "Steps to reproduce", "Logs and observations", "Environment", "Replay"])
+        self.assertLessEqual(report.count("\n"), 80)
         self.assertRegex(report, r"Logged: .*Redis version=\d")
         self.assertRegex(report, r"unsynced changes lost, \d+ B, in \S*appendonly")
         self.assertRegex(report, r"c\d+  to n1: .*SET")
-        scenario = self.write("pasted.toml", re.search(r"(?s)```toml\n(.*)\n```", report)[1])
+        scenario = str(self.found("capsule.toml"))
         digest = re.search(r"digest (\w+ \w+)", report)[1]
         self.assertIn(digest, test_util.wringer("run", scenario, "--no-keep").stdout)
 
     def test_a_lost_value_is_found_in_the_files(self):
-        found = self.observations(SILENT, "--set", "options.bug.value=rename-unsynced", "--cause-runs", "0")
-        self.assertRegex(found["Where other lost writes were when the node stopped"],
-                         r"1\.500 s  n1  v\d+ was at byte \d+ of /snapshot\. The crash undid the creation or rename")
+        done = test_util.wringer("replay", SILENT, "--set", "options.bug.value=rename-unsynced", "--reruns", "0")
+        self.assertRegex(" ".join(done.stdout.split()), r"v\d+ was at byte \d+ of /snapshot\. The crash undid the creation or rename")
 
     def test_the_traced_write_is_that_of_the_story(self):
         # The story is about the first key that the final reads miss, which is not the oldest one.
-        found = self.observations(SILENT, "--set", "options.bug.value=log-unsynced", "--set", MANY_KEYS, "--cause-runs", "0")
-        value = re.search(r"\bv\d+", next(title for title in found if title.startswith("The write")))[0]
-        self.assertRegex(found["Where the lost writes were when the node stopped"], rf"^1\.500 s  n1  {value} was at byte")
+        told = json.loads(test_util.wringer("replay", SILENT, "--set", "options.bug.value=log-unsynced", "--set", MANY_KEYS,
+                                            "--reruns", "0", "--json").stdout)["failure"]
+        write, = (one["title"] for one in told["observations"] if one["title"].startswith("The write"))
+        self.assertIn(re.search(r"\bv\d+", write)[0] + " was at byte", told["why"])
 
     def test_the_crash_that_lost_the_write_is_preferred_and_always_a_step(self):
         def report(bug, first, second):
@@ -532,7 +486,7 @@ class Reports(Triage):
                   ' { at = "1200ms", do = "crash", node = "n1", for = "10ms" }]')
         scenario = self.shell("[ -e f ] && echo WRINGER always false it starts once; touch f; sleep 0.5; echo x > other; exec sleep 99")
         title = "The first file operations that failed"
-        self.assertIn(title, self.observations(scenario, "--seed", "1", "--set", faults, "--cause-runs", "0"))
+        self.assertIn(title, self.observations(scenario, "--seed", "1", "--set", faults, "--reruns", "0"))
         self.assertNotIn(title, self.observations(scenario, "--seed", "1", "--set", faults))
 
     def test_a_needed_fault_that_another_one_masked_says_so(self):
@@ -541,17 +495,12 @@ class Reports(Triage):
         title, *_ = self.observations(self.shell(PAIRS, faults), "--seed", "1")
         self.assertRegex(title, r"n1 crashes .* in the experiments; in this run, n1 was already down\. A thread was held")
 
-    def test_without_experiments_the_log_is_compared_with_the_time_before_the_fault(self):
-        lines = self.observations(TORN, "--cause-runs", "0")["Log lines that did not appear before the first fault"]
-        self.assertRegex(lines, r"(?s)recovered \d+ keys.*checksum mismatch")
-        self.assertNotIn("toy version", lines)
-
     def test_a_crash_comes_with_its_stack_trace(self):
         lines = self.observations(DATA + "two-exceptions.toml", "--seed", "1")["The last output of n1"]
         self.assertRegex(lines, r"(?s)Traceback.*line \d+, in (replay|compact).*ValueError")
 
     def test_a_wrong_read_is_followed_on_the_wire(self):
-        found = self.observations(REPLICA, "--cause-runs", "0")
+        found = self.observations(REPLICA, "--reruns", "0")
         write, = [lines for title, lines in found.items() if title.startswith("The write")]
         read, = [lines for title, lines in found.items() if title.startswith("The wrong response")]
         self.assertRegex(write, r'(?s)nodes: n1 up, n2 up.*to n1: {"op":"put".*result: acknowledged by n1')
@@ -581,17 +530,17 @@ class Reports(Triage):
         command = '[[commands]]\nname = "compact"\nat = "500ms"\nnode = "n1"\nrun = "touch done"\n'
         script = "until [ -e done ]; do sleep 0.1; done; echo WRINGER always false it holds; exec sleep 99"
         scenario = self.write("command.toml", SHELL % ("", script) + command)
-        self.assertRegex(self.observations(scenario, "--cause-runs", "0")["The last commands"], r'0\.50\d s  n1  "compact" begins')
+        self.assertRegex(self.observations(scenario, "--reruns", "0")["The last commands"], r'0\.50\d s  n1  "compact" begins')
 
     def test_the_messages_of_a_raft_node_lead_to_its_wrong_step(self):
         for bug, shown in (("raft_counts_vote_replies", r"vote granted\n.*vote granted \(a duplicate\)"),
                            ("raft_forgets_vote", r"(?s)to n1 +term 1: vote granted.*from n2 +term 1: RequestVote"),
                            ("raft_follower_reads_early", r"(?s)ReadIndex request.*read index is \d+")):
-            found = self.observations(f"scenarios/mutants/{bug}.toml", "--cause-runs", "0")
+            found = self.observations(f"scenarios/mutants/{bug}.toml", "--reruns", "0")
             self.assertRegex("".join(lines for title, lines in found.items() if "last Raft messages" in title), shown)
 
     def test_traces_of_file_calls_and_packets_do_not_change_the_digest(self):
-        plain, traced = (test_util.wringer("run", TORN, "--no-keep", *words).stdout
+        plain, traced = (test_util.wringer("run", TORN, "--no-keep", "-v", *words).stdout
                          for words in ([], ["--log", "disk,network"]))
         self.assertRegex(traced, r"disk\.call +rename to data")
         self.assertRegex(traced, r'msg\.data +to n1: {"op"')
@@ -605,7 +554,7 @@ class Reports(Triage):
 
     def test_a_bug_report_of_our_database_has_the_wrong_step(self):
         report = self.bug_report(self.tiny, *test_util.MUTANT, "--seed", "1")
-        self.assertIn("## Expected result\n\nA node acknowledges only durable data.", report)
+        self.assertIn("- Expected: a node acknowledges only durable data", report)
         self.assertRegex(report, r"\d\. At [\d.]+ s: n\d acknowledged")
         self.assertIn("wringer replay capsule.toml", report)
         self.assertNotIn(self.results, report)
@@ -613,19 +562,34 @@ class Reports(Triage):
     def test_the_report_of_a_crash_leads_with_its_message(self):
         report = self.bug_report(DATA + "two-exceptions.toml", "--seed", "1")
         self.assertRegex(report.splitlines()[0], r"^# On n1, the program exited with code 1 after printing: ValueError")
-        self.assertIn("- `liveness/halt`: ", report)
+        self.assertIn("FAIL, `liveness/halt`", report)
         self.assertRegex(report, r"- Program: \S*/python3")
 
     def test_a_sweep_saves_a_bug_report_for_each_bucket(self):
-        self.sweep(DATA + "two-exceptions.toml", "--seeds", "1..8")
+        self.buckets(DATA + "two-exceptions.toml", "--seeds", "1..8")
         self.assertEqual(len(glob.glob(self.latest("findings/*/bug-report.md"))), 2)
+
+    def test_shrinking_does_not_switch_to_another_error(self):
+        crashes = ", ".join(f'{{ at = "{at}", do = "crash", node = "n1", for = "1ms" }}' for at in ("300ms", "600ms"))
+        script = ("echo >> starts; case $(wc -l < starts) in 1) echo ready;; 2) echo stale lock;; 3) echo bad index;; esac\n"
+                  "exec sleep 999")
+        scenario = self.write("two.toml", SHELL % (f"faults.timeline = [{crashes}]", script) + 'ready = { log = "ready" }\n')
+        told = json.loads(test_util.wringer("replay", scenario, "--seed", "1", "--json").stdout)["failure"]
+        self.assertEqual((told["signature"]["log"], len(told["needed_faults"])), ("bad index", 2))
+        done = test_util.wringer("shrink", scenario, "--seed", "1", "--no-probe", "-o", self.path("small.toml"), "--json")
+        self.assertEqual(json.loads(done.stdout)["after"]["faults"], 2)
+
+    def test_crashcheck_of_a_program_points_to_fuzz(self):
+        done = test_util.wringer("crashcheck", SILENT)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("fuzz " + SILENT, done.stderr)
 
     def test_an_aimed_run_shrinks_to_its_strike(self):
         noise = '{ id = "noise", at = "10ms", do = "slow-cpu", node = "n1", factor = 2, for = "20ms" }, {'
         faults = (STRIKE % "b.tmp").replace("[{", "[" + noise).replace('"b.tmp"', '"b.tmp", after = "20ms"')
         done = test_util.wringer("shrink", self.shell(PAIRS, faults), "--seed", "1", "-o", self.path("small.toml"))
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("a later syscall: renameat2 b.tmp", done.stdout)
+        self.assertIn("triggered by a syscall: renameat2 b.tmp", done.stdout)
         self.assertNotRegex(pathlib.Path(self.path("small.toml")).read_text(encoding="utf-8"), '"noise"|after =')
 
 

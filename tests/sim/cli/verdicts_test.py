@@ -68,7 +68,7 @@ work() { echo ready; while dd if=/dev/zero of=log count=16 oflag=append conv=fsy
 
     def check(self, code, fault, script):
         done = test_util.wringer("run", self.write("s.toml", self.SCENARIO % (fault, script)), "--no-keep",
-                             "--cause-runs", "0", "--log", "node")
+                             "--reruns", "0", "--log", "node")
         output = done.stdout + done.stderr
         self.assertEqual(done.returncode, code, output)
         self.assertRegex(output, "FAIL +liveness/halt" if code else r"(?s)(n2 +node +node.log +ready.*){2}")
@@ -103,13 +103,12 @@ class Sweeps(unittest.TestCase):
         done = test_util.wringer("sweep", *map(str, words), cwd=self.scratch)
         return done.returncode, done.stdout + done.stderr
 
-    def test_a_scenario_that_cannot_start_never_enters_a_baseline(self):
+    def test_a_scenario_that_cannot_start_is_inconclusive(self):
         os.mkdir(f"{self.scratch}/scenarios")
         test_util.wringer("init", "-o", "scenarios/first.toml", cwd=self.scratch)
         pathlib.Path(self.scratch, "scenarios/mine.toml").write_text(MISSING_PROGRAM, encoding="utf-8")
-        for flags in ("--out", "old"), ("--baseline", "old/latest"):
-            code, output = self.sweep("scenarios", "--seeds", "1..2", *flags)
-            self.assertEqual(code, 4, output)
+        code, output = self.sweep("scenarios", "--seeds", "1..2")
+        self.assertEqual(code, 4, output)
 
     def test_a_setting_does_not_turn_the_swarm_off(self):
         code, output = self.sweep(data("sweeps/set-switches-swarm-off.toml"), "--swarm", "--seeds", "1..4",

@@ -2,7 +2,7 @@
 shell commands work.
 
 The test runs the steps with `sh -e`, like the runner, in a temporary checkout with
-tiny scenarios. Its scripts/wringer and scripts/wringer-tuned start this build.
+tiny scenarios. Its scripts/wringer starts this build.
 
 Usage: workflow_test.py PATH_OF_WRINGER SOURCE_DIR
 """
@@ -20,7 +20,6 @@ from test_util import InScratch, wringer
 
 PATH = ".github/workflows/wringer.yml"
 TOOL = "scripts/wringer"
-TUNED = "scripts/wringer-tuned"
 # Contexts that GitHub defines. Others would be empty strings.
 CONTEXTS = {"github.ref", "github.event_name", "github.workspace", "github.sha",
             "runner.os", "inputs.duration"}
@@ -56,9 +55,6 @@ def calls_of_ours():
         for words in shell_lines(one.get("run", "")):
             if words[0].startswith("scripts/"):
                 yield one["name"], words
-            elif words[0] == "$tool":
-                for tool in re.findall(r"tool=(\S+)", one["run"]):
-                    yield one["name"], [tool, *words[1:]]
 
 
 class Reader(unittest.TestCase):
@@ -117,7 +113,7 @@ class Asks(unittest.TestCase):
     def test_flags_added_on_a_condition_are_known_too(self):
         known = wringer("sweep", "--help").stdout
         added = re.findall(r"set -- (--[\w-]+)", step("Sweep")["run"])
-        self.assertEqual(added, ["--baseline", "--seeds", "--seeds-from"])
+        self.assertEqual(added, ["--seeds", "--seeds-from"])
         for flag in added:
             self.assertIn(flag, known)
 
@@ -170,12 +166,7 @@ class Steps(InScratch):
             os.makedirs(os.path.join(self.checkout, "scenarios", folder))
         for name in "README.md", "programs/absent.toml":
             self.write(f"checkout/scenarios/{name}", "The sweep must not read this file.")
-        for name in (TOOL, TUNED):
-            tool = os.path.join(self.checkout, name)
-            with open(tool, "w", encoding="utf-8") as file:
-                file.write(f'#!/bin/sh\necho {name} >> called\n'
-                           f'exec {shlex.quote(test_util.WRINGER)} "$@"\n')
-            os.chmod(tool, 0o755)
+        os.chmod(self.write(f"checkout/{TOOL}", f'#!/bin/sh\nexec {shlex.quote(test_util.WRINGER)} "$@"\n'), 0o755)
         self.scenario(test_util.TINY)
         self.sh("git init -q . && git add . && git -c user.name=a "
                 "-c user.email=a@b commit -q -m one")
@@ -196,10 +187,6 @@ class Steps(InScratch):
     def run_step(self, name, event="pull_request"):
         return self.sh(step(name)["run"], event)
 
-    def there(self, *names):
-        return [n for n in names
-                if os.path.exists(os.path.join(self.checkout, n))]
-
     def test_a_sweep_leaves_what_the_steps_behind_it_take(self):
         done = self.run_step("Trust the checkout")
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -208,52 +195,25 @@ class Steps(InScratch):
         suite = xml.etree.ElementTree.parse(
             os.path.join(self.checkout, "junit.xml")).getroot()
         self.assertGreater(len(list(suite.iter("testcase"))), 0)
-        self.assertEqual(self.run_step("Keep this as the next baseline")
-                         .returncode, 0)
-        kept = step("Baseline")["with"]["path"]
-        self.assertEqual(kept, step("Save the baseline")["with"]["path"])
-        self.assertEqual(self.there(f"{kept}/findings.json"),
-                         [f"{kept}/findings.json"])
-        self.assertIn(f"baseline {kept}/findings.json",
-                      self.run_step("Sweep").stdout)
 
-    def test_a_finding_is_red_annotated_and_kept_and_then_no_news(self):
+    def test_a_failure_is_red_on_every_commit_and_its_artifact_has_no_dead_link(self):
         self.scenario(test_util.TINY.replace(
             "[run]", 'seed = 7\nmutants = ["wal_ack_before_sync"]\n[run]'))
-        done = self.run_step("Sweep")
-        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("::error", done.stdout)
-        self.assertEqual(self.uploaded(), 5)
-        self.run_step("Keep this as the next baseline")
-        done = self.run_step("Sweep")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        # A second attempt of the same push stays red; the next push does not.
-        self.assertEqual(self.run_step("Sweep", "push").returncode, 1)
-        self.sh("git -c user.name=a -c user.email=a@b commit -q -a -m two")
-        self.assertEqual(self.run_step("Sweep", "push").returncode, 0)
-        self.run_step("Keep this as the next baseline")
-        self.assertEqual(self.run_step("Sweep", "push").returncode, 0)
+        for _ in range(2):
+            self.sh("git -c user.name=a -c user.email=a@b commit -q -a --allow-empty -m next")
+            done = self.run_step("Sweep", "push")
+            self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+            self.assertIn("::error", done.stdout)
+        paths = " ".join(path.rstrip("/") for path in step("Keep what was found")["with"]["path"].split())
+        self.assertEqual(self.sh(f"mkdir ../artifact && cp -R {paths} ../artifact && rm -r results").returncode, 0)
+        links = test_util.links_of(self.path("artifact/report.html"))
+        self.assertEqual({os.path.exists(link) for link in links}, {True})
 
     def test_every_night_has_other_seeds(self):
         nights = [self.run_step("Sweep", "schedule") for _ in range(2)]
         self.assertEqual([night.returncode for night in nights], [0, 0])
         self.assertNotEqual(*(re.search(r"seeds from (\S+)", night.stdout)[1]
                               for night in nights))
-
-    def test_only_the_night_uses_the_tuned_build(self):
-        for event in ("pull_request", "schedule", "push"):
-            self.run_step("Sweep", event)
-        self.assertEqual(self.sh("cat called").stdout.split(),
-                         [TOOL, TUNED, TOOL])
-
-    def uploaded(self):
-        """The number of uploaded paths that match a file."""
-        patterns = step("Keep what was found")["with"]["path"].split()
-        return sum(self.sh(f"ls -d {p}").returncode == 0 for p in patterns)
-
-    def test_without_results_the_baseline_step_does_no_harm(self):
-        self.assertEqual(self.run_step("Keep this as the next baseline")
-                         .returncode, 0)
 
     def test_seeds_belong_to_the_commit(self):
         seeds = []

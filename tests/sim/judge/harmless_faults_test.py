@@ -48,7 +48,7 @@ def waived(report, violation):
 def judge(wringer, path, fault):
     """Returns "fails", "hidden" if the bug no longer shows, or "WRONG: why"."""
     violation = tomllib.loads(path.read_text())["expect"]["violation"]
-    flags = ["--json", "--no-keep", "--no-expect", "--cause-runs", "0"]
+    flags = ["--json", "--no-keep", "--no-expect", "--reruns", "0"]
     with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
         print(with_fault(wringer, path, fault), file=file, flush=True)
         done = run(wringer, "run", file.name, *flags)

@@ -123,7 +123,7 @@ def judge(program, system, cell):
     bug = cell[0]
     with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
         print(SYSTEMS[system](*cell), file=file, flush=True)
-        done = subprocess.run([program, "run", file.name, "--json", "--no-keep", "--cause-runs", "0"], check=False,
+        done = subprocess.run([program, "run", file.name, "--json", "--no-keep", "--reruns", "0"], check=False,
                               capture_output=True, text=True, env=dict(os.environ, BUG=bug))
     right = done.returncode == (0 if bug in CORRECT else 1)
     violations = json.loads(done.stdout).get("verdict", {}).get("violations", []) if done.stdout else []

@@ -456,8 +456,16 @@ void DrawExpectations(Draw* d, Scenario* s) {
                              .at = d->Wide(0, kSecond),
                              .checkpoints = {"1.2.3", "4.5.6"}};
   }
+  if (s->capsule && d->Coin()) {
+    s->capsule->signature = {
+        "liveness/halt", d->Small(0, 9), d->Text(), {}, d->Text()};
+    s->capsule->shrunk_from = {~std::uint64_t{0} >> d->Small(0, 1), 1, 2, true};
+  }
   if (!e.violation && d->Coin()) {
-    s->regression = RegressionSpec{"safety/stale-read", d->Text(), d->Text()};
+    s->regression =
+        RegressionSpec{"safety/stale-read", d->Text(), d->Text(), {"a.toml"}};
+    s->known = KnownSpec{
+        d->Text(), 150'000, {{.rule = "safety/stale-read", .name = d->Text()}}};
   }
 }
 

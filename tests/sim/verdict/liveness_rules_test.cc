@@ -139,7 +139,7 @@ TEST_F(LivenessRulesTest, AnOracleThatWasTurnedOffGetsNoTick) {
   EXPECT_FALSE(verdict.Find(Rule::kCommit)->tested());
   const auto lines = LinesOf({scenario_, result_, verdict});
   EXPECT_NE(std::ranges::find(lines, "oracles turned off",
-                              &reports::VerdictLine::name),
+                              &reports::VerdictLine::outcome),
             lines.end());
 }
 

@@ -5,7 +5,6 @@
 #include "gtest/gtest.h"
 #include "sim/harness/logs/crash_message.h"
 #include "sim/harness/logs/log_summary.h"
-#include "sim/triage/signature.h"
 
 namespace wringer::sim {
 namespace {
@@ -32,8 +31,6 @@ TEST(LogLevel, FollowsWholeWordsInAnyCase) {
   EXPECT_EQ(LevelOf("[WRN] checksums do not match"), LogLevel::kError);
   EXPECT_EQ(LevelOf("2024 W | slow disk"), LogLevel::kWarning);
   EXPECT_EQ(LevelOf("transferred to stderr"), LogLevel::kInfo);
-  EXPECT_TRUE(IsAboutConnectivity("error: Connection refused"));
-  EXPECT_FALSE(IsAboutConnectivity("error: selected file is corrupt"));
 }
 
 TEST(LogSummary, CountsEachTemplateOfEachNode) {
@@ -123,70 +120,6 @@ TEST(LogSummary, IsBounded) {
 TEST(CrashMessage, IsEmptyIfTheProgramSurvivedIt) {
   EXPECT_EQ(MessageIn("serving"), "");
   EXPECT_EQ(MessageIn("FATAL: no such user", 5 * kSecond), "");
-}
-
-std::string MessageOfHalt(std::string why, bool faulted) {
-  RunResult result;
-  result.halts = {{.node = NodeId(1), .why = why, .faulted = faulted}};
-  return MessageOf(result, {Rule::kNoHalt, RuleStatus::kViolated});
-}
-
-TEST(MessageOfAHalt, IsItsTopFramesOrItsLastWords) {
-  EXPECT_EQ(
-      MessageOfHalt("db died of SIGABRT after printing: tick 5\n  at raise\n"
-                    "  at abort\n  at a\n  at b\n  at c\n  at d",
-                    false),
-      "db died of SIGABRT in a < b < c");
-  EXPECT_EQ(MessageOfHalt("db died of SIGSEGV after printing: serving", true),
-            "db died of SIGSEGV");
-  EXPECT_EQ(
-      MessageOfHalt("it exited with code 2 after printing: gap at 17", false),
-      "it exited with code 2: gap at #");
-  EXPECT_NE(MessageOfHalt("it exited with code 2", false),
-            MessageOfHalt("it exited with code 3", false));
-}
-
-TEST(MessageOfAnOracle, IsTheErrorOfTheNode) {
-  RunResult result;
-  result.findings.emplace_back().text =
-      "its data is damaged: page 38 of the B-tree file: wrong checksum";
-  EXPECT_EQ(MessageOf(result, {Rule::kDamage, RuleStatus::kViolated}),
-            "page # of the B-tree file: wrong checksum");
-  EXPECT_EQ(MessageOf(result, {Rule::kPromise, RuleStatus::kViolated}), "");
-}
-
-Verdict WithLostWrites(std::uint64_t count) {
-  Verdict verdict;
-  verdict.checks.emplace_back().violations = count;
-  verdict.violations.push_back({"safety/lost-ack", {Rule::kLostAcks}, 0u});
-  return verdict;
-}
-
-Verdict WithViolationOf(Rule rule) {
-  Verdict verdict;
-  verdict.violations.push_back({std::string(Info(rule).id), {rule}});
-  return verdict;
-}
-
-TEST(Severity, RanksLostDataAboveOutagesAndThoseAboveTheRest) {
-  const RunResult result;
-  EXPECT_GT(SeverityOf(result, WithLostWrites(500)),
-            SeverityOf(result, WithLostWrites(1)));
-  EXPECT_GT(SeverityOf(result, WithLostWrites(1)),
-            SeverityOf(result, WithViolationOf(Rule::kServes)));
-  EXPECT_GT(SeverityOf(result, WithViolationOf(Rule::kServes)),
-            SeverityOf(result, WithViolationOf(Rule::kNoHalt)));
-}
-
-TEST(Severity, IgnoresWhatIsWaived) {
-  Verdict verdict = WithLostWrites(500);
-  verdict.violations[0].waived = true;
-  RunResult result;
-  Outage& outage = result.liveness.outages.emplace_back();
-  outage.time = {0, 30 * kSecond};
-  EXPECT_GT(SeverityOf(result, verdict), 0u);
-  outage.waiver = Waiver::kFaultActive;
-  EXPECT_EQ(SeverityOf(result, verdict), 0u);
 }
 
 }  // namespace

@@ -4,12 +4,14 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 
 namespace wringer::sim {
 namespace {
 
 using reports::OpKind;
+using Fate = LostValue::Fate;
 using Files = std::map<std::string, std::string>;
 using Texts = std::vector<std::string>;
 
@@ -57,7 +59,12 @@ class LostValuesTest : public testing::Test {
     std::vector<std::string> causes;
     for (const LostValue& value :
          TraceLostValues(result_, {&check, 1}, servers))
-      causes.push_back(value.Cause());
+      causes.push_back(absl::StrCat(
+          FateName(value.fate),
+          value.fate == Fate::kKeptFirst  ? " first"
+          : value.fate == Fate::kKeptLast ? " last"
+                                          : "",
+          " ", value.file, value.everywhere ? "" : ", not everywhere"));
     return causes;
   }
 
@@ -65,11 +72,11 @@ class LostValuesTest : public testing::Test {
   reports::Outcome later_writes_ = reports::Outcome::kOk;  // after write 21
 };
 
-constexpr char kKept[] = "the value was still in log after the crash";
+constexpr char kKept[] = "kept /log";
 
 TEST_F(LostValuesTest, AValueBehindAGapWasDroppedWithIt) {
   Stop({{"/3.log", "v19 v20 v21"}}, {{"/3.log", "    v20 v21"}}, {"/3.log"});
-  EXPECT_EQ(Causes(), Texts{"a crash dropped unsynced writes to #.log"});
+  EXPECT_EQ(Causes(), Texts{"unsynced /3.log"});
 }
 
 TEST_F(LostValuesTest, ALaterWriteThatWasDroppedIsNotBlamed) {
@@ -91,23 +98,21 @@ TEST_F(LostValuesTest, ADigitAfterTheValueDoesNotHideIt) {
 TEST_F(LostValuesTest, TheFirstValueOfAFileIsACauseOfItsOwn) {
   Stop({{"/log", "v20 v22"}}, {{"/log", "v20 v22"}});
   EXPECT_EQ(Causes(/*servers=*/1, /*one_key=*/false, /*lost=*/1),
-            Texts{kKept + std::string(", as its first value")});
+            Texts{"kept first /log"});
 }
 
 TEST_F(LostValuesTest, SoIsTheLastOneEvenAtAnEarlierCrash) {
   Stop({{"/log", "v19 v20"}}, {{"/log", "v19 v20"}});
   Stop({{"/log", "v19 v20 v22"}}, {{"/log", "v19 v20 v22"}});
   EXPECT_EQ(Causes(/*servers=*/1, /*one_key=*/false, /*lost=*/1),
-            Texts{kKept + std::string(", as its last value")});
+            Texts{"kept last /log"});
 }
 
 TEST_F(LostValuesTest, OfSeveralDroppedCopiesTheFirstOneNamesTheCause) {
   Wrote("/log", "v20 v21");
   Stop({{"/db", "v20 v21"}, {"/log", "v20 v21"}}, {}, {"/db", "/log"});
-  EXPECT_EQ(Causes(), Texts{"a crash dropped unsynced writes to log"});
-  EXPECT_EQ(
-      Causes(/*servers=*/3),
-      Texts{"a crash dropped unsynced writes to log, but not on every server"});
+  EXPECT_EQ(Causes(), Texts{"unsynced /log"});
+  EXPECT_EQ(Causes(/*servers=*/3), Texts{"unsynced /log, not everywhere"});
   const auto value =
       TraceLostValue(result_, {.kind = "lost-ack", .victim_op = 20}, 1);
   ASSERT_TRUE(value.has_value());
@@ -121,15 +126,13 @@ TEST_F(LostValuesTest, ACompactionMayDiscardOverwrittenValues) {
   Wrote("/log", "v20 v21");
   Stop({{"/db", "v30"}}, {{"/db", "v30"}});
   EXPECT_EQ(Causes(/*servers=*/1, /*one_key=*/true), Texts{});
-  EXPECT_EQ(
-      Causes(),
-      Texts{"the value was removed from log, but later values were kept"});
+  EXPECT_EQ(Causes(), Texts{"omitted /log"});
 }
 
 TEST_F(LostValuesTest, ACopyInATemporaryFileHidesNothing) {
   Stop({{"/log", "v20 v21"}, {"/snap.tmp", "v20 v21"}},
        {{"/log", ""}, {"/snap.tmp", "v20 v21"}}, {"/log"});
-  EXPECT_EQ(Causes(), Texts{"a crash dropped unsynced writes to log"});
+  EXPECT_EQ(Causes(), Texts{"unsynced /log"});
 }
 
 TEST_F(LostValuesTest, AWriteInFlightMayHaveReplacedTheValue) {
@@ -142,22 +145,18 @@ TEST_F(LostValuesTest, AWriteInFlightMayHaveReplacedTheValue) {
 TEST_F(LostValuesTest, ADiskWithoutAnyValueIsNoEncoding) {
   Wrote("/log", "v20 v21 v22");
   Stop({}, {});
-  EXPECT_EQ(
-      Causes(),
-      Texts{"the value was removed from log, and so were all later values"});
+  EXPECT_EQ(Causes(), Texts{"removed /log"});
 }
 
 TEST_F(LostValuesTest, AWriteThatNeverReachedAFileWasSkipped) {
   Stop({{"/log", "v19 v22"}}, {{"/log", "v19 v22"}});
-  EXPECT_EQ(Causes(), Texts{"the server wrote later values to its files, but "
-                            "not that of the write"});
+  EXPECT_EQ(Causes(), Texts{"skipped "});
 }
 
 TEST_F(LostValuesTest, ASecondCrashShowsWhatRecoveryRemoved) {
   Stop({{"/log", "v20 v21"}}, {{"/log", "v20 v21"}});
   Stop({{"/log", "v22"}}, {{"/log", "v22"}});
-  EXPECT_EQ(Causes(),
-            Texts{"the value was removed from log between two crashes"});
+  EXPECT_EQ(Causes(), Texts{"removed-later /log"});
 }
 
 TEST_F(LostValuesTest, EncodedValuesGiveNoResult) {
@@ -171,7 +170,7 @@ TEST_F(LostValuesTest, EncodedValuesGiveNoResult) {
 TEST_F(LostValuesTest, OneNodeOfAClusterNeedNotHaveTheValue) {
   Stop({{"/log", "v19"}}, {{"/log", "v19"}});
   EXPECT_EQ(Causes(/*servers=*/3), Texts{});
-  EXPECT_EQ(Causes(), Texts{"the value had not been written to a file yet"});
+  EXPECT_EQ(Causes(), Texts{"not-written "});
 }
 
 }  // namespace

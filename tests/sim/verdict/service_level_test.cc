@@ -1,10 +1,10 @@
 // Expectations about the service: throughput, replication lag, free disk space.
-// And why it was slow.
+// And what a report says about an outage.
 #include <string>
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "sim/explain/slow_periods.h"
+#include "sim/explain/outages.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/verdict/lost_writes.h"
@@ -43,13 +43,6 @@ class ServiceLevelTest : public testing::Test {
     }
   }
 
-  void Leads(const char* node, Nanos at, std::uint64_t term,
-             reports::NodeEventKind kind = reports::NodeEventKind::kLeader) {
-    s_.history.AddNodeEvent({.ns = at,
-                             .node = s_.history.InternName(node),
-                             .kind = kind,
-                             .term = term});
-  }
   void Seal() {
     result_.history = s_.history;
     result_.history.Seal();
@@ -64,19 +57,6 @@ class ServiceLevelTest : public testing::Test {
     entry.fired_at = 7 * kSecond;
     entry.effect.count = 1;
     return entry;
-  }
-  // Replaces the history by one without the outage.
-  void ServeEvenly() {
-    s_ = Sketch();
-    for (std::uint64_t t = 0; t < 20'000; t += 5) s_.Put("x", t, t + 2);
-    Leads("n1", 0, 1);
-  }
-  // The reason for the outage.
-  std::string Why() {
-    Seal();
-    const std::vector<SlowPeriod> spells =
-        SlowPeriods(scenario_, result_, Streams(result_));
-    return spells.size() == 1 ? spells[0].why : "";
   }
   // The id of the violation that fails the run; empty if it passes.
   std::string Failing() {
@@ -190,256 +170,37 @@ TEST_F(ServiceLevelTest, SoMuchOfEachDiskStaysFree) {
   EXPECT_EQ(Failing(), "expectation/space");
 }
 
-TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheElectionBehindIt) {
-  Leads("n1", 0, 1);
-  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kFollower);
-  Leads("n2", 9900 * kMillisecond, 2);
+TEST_F(ServiceLevelTest, AReportHasTheOutageThatTheLimitMeasures) {
+  scenario_.expect.write_outage = kSecond;
   Seal();
-  const std::vector<SlowPeriod> spells =
-      SlowPeriods(scenario_, result_, Streams(result_));
-  ASSERT_EQ(spells.size(), 1u);
-  EXPECT_EQ(spells[0].time.from_ns, 8 * kSecond);
-  EXPECT_EQ(spells[0].time.to_ns, 10 * kSecond);
-  EXPECT_EQ(spells[0].why, "there was no leader");
+  reports::RunReport report;
+  FillOutages(result_, &report);
+  ASSERT_EQ(report.outages.size(), 1u);
+  EXPECT_EQ(report.outages[0].from_ns, 8 * kSecond);
+  EXPECT_EQ(report.longest_write_outage->length_ns(), 2 * kSecond);
+  EXPECT_EQ(Judge(scenario_, result_).principal()->time.length(), 2 * kSecond);
+  EXPECT_FALSE(report.longest_read_outage);
 }
 
-TEST_F(ServiceLevelTest, ADeadPrimaryIsNotExplainedAsADeadBackup) {
-  Kv(scenario_).replication.model = ReplicationModel::kPrimaryBackup;
-  Kv(scenario_).replication.primary_backup.ack = replication::AckRule::kSync;
-  Leads("n1", 0, 1);
-  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
-  EXPECT_EQ(Why(), "the leader n1 was down, and no other node took over");
-  Leads("n2", 8500 * kMillisecond, 2);
-  EXPECT_EQ(Why(), "the leader n1 was down, and n2 took over at 8.5 s");
-  Leads("n3", 8600 * kMillisecond, 1, reports::NodeEventKind::kDown);
-  EXPECT_TRUE(Why().starts_with("n1, n3 were down, and writes wait for every"));
-}
-
-TEST_F(ServiceLevelTest, WritesToThreeCopiesNeedAllOfThreeReplicas) {
-  WriteLevelSpec& level = scenario_.workload.levels.write;
-  level.kind = WriteLevelSpec::Kind::kCount;
-  Leads("n1", 0, 1);
-  Leads("n3", 8 * kSecond, 1, reports::NodeEventKind::kDown);
-  for (const std::uint8_t copies : {std::uint8_t{2}, std::uint8_t{3}}) {
-    level.copies = copies;
-    EXPECT_EQ(Why().find("wait for every replica") != std::string::npos,
-              copies == 3);
-  }
-}
-
-TEST_F(ServiceLevelTest, APartitionOfAFollowerDoesNotHideOtherReasons) {
-  Leads("n1", 0, 1);
-  AddFault(FaultKind::kPartition, NodeId(3), "c1 -> n3");
-  EXPECT_EQ(Why(), "the network was partitioned, c1 -> n3");
-  result_.curves.nodes[0].disk_queue[8] = 50'000;
-  EXPECT_TRUE(Why().starts_with("the disk of n1 was busy"));
-  AddFault(FaultKind::kPartition, NodeId(1), "n1 | the rest");
-  EXPECT_EQ(Why(), "the network was partitioned, n1 | the rest");
-}
-
-TEST_F(ServiceLevelTest, APartitionDoesNotHideTheCrashOfTheLeader) {
-  Leads("n1", 0, 1);
-  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
-  Leads("n2", 9 * kSecond, 2);
-  AddFault(FaultKind::kPartition, NodeId(3), "c1 -> n3");
-  EXPECT_EQ(Why(), "the leader n1 was down, and n2 took over at 9 s");
-  Leads("n3", 9900 * kMillisecond, 3);
-  EXPECT_EQ(Why(),
-            "the leader n1 was down, and the leader changed 2 times, until n3 "
-            "took over at 9.9 s");
-}
-
-TEST_F(ServiceLevelTest, AnOutageIsExplainedByChangesOfTheLeader) {
-  Leads("n1", 0, 1);
-  Leads("n2", 8500 * kMillisecond, 2);
-  Leads("n3", 9500 * kMillisecond, 3);
-  EXPECT_EQ(Why(), "the leader changed 2 times");
-}
-
-TEST_F(ServiceLevelTest, ALargerDiskDoesNotHelpAgainstAFaultThatFillsIt) {
+TEST_F(ServiceLevelTest, TheFactsOfAnOutageAreItsErrorsAndTheNeededNodes) {
+  const auto facts = [this] {
+    Seal();
+    const Verdict verdict = Judge(scenario_, result_);
+    return OutageFacts({scenario_, result_, verdict},
+                       {8 * kSecond, 10 * kSecond});
+  };
+  scenario_.workload.clients = 10'000;  // a sketch has one for each call
+  scenario_.workload.levels.write.kind = WriteLevelSpec::Kind::kCount;
+  scenario_.workload.levels.write.copies = 3;
+  AddFault(FaultKind::kSlowDisk, NodeId(1), "n1");
+  AddFault(FaultKind::kCrash, NodeId(2), "n2").fired_at = 11 * kSecond;
+  EXPECT_EQ(facts(), "");
   const OpIndex refused = s_.Put("x", 9000, 9001);
   s_[refused].outcome = reports::Outcome::kFail;
   s_[refused].error = s_.history.InternName("no space");
-  EXPECT_EQ(Why(), "the disks were full: raise disk.capacity");
-  AddFault(FaultKind::kDiskFull, NodeId(1), "n1");
-  EXPECT_EQ(Why(), "a fault filled the disk of n1");
-  AddFault(FaultKind::kDiskFull, NodeId(9), "n9");
-  AddFault(FaultKind::kDiskFull, NodeId(3), "n3");
-  EXPECT_EQ(Why(), "a fault filled the disk of n1, n3");
-}
-
-TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheFaultsThatSlowNodesDown) {
-  Leads("n1", 0, 1);
-  AddFault(FaultKind::kSlowCpu, NodeId(9), "n9");
-  EXPECT_EQ(Why(), "no response came in time");
-  AddFault(FaultKind::kSlowDisk, NodeId(3), "n3");
-  EXPECT_EQ(Why(), "the disk of n3 was slow");
-  AddFault(FaultKind::kSlowCpu, NodeId(1), "n1");
-  EXPECT_EQ(Why(), "the CPU of n1 was slow; the disk of n3 was slow");
-}
-
-TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheTimeoutOfTheClients) {
-  Leads("n1", 0, 1);
-  Leads("n1", 7990 * kMillisecond, 1, reports::NodeEventKind::kDown);
-  Leads("n1", 8100 * kMillisecond, 1, reports::NodeEventKind::kUp);
-  Leads("n2", 8200 * kMillisecond, 2);
-  scenario_.workload.timeout = 2 * kSecond;
-  EXPECT_EQ(Why(),
-            "n1 went down, and clients waited for their timeout of 2 s "
-            "(workload.timeout)");
-  scenario_.workload.timeout = 100 * kMillisecond;
-  EXPECT_EQ(Why(), "no response came in time");
-}
-
-TEST_F(ServiceLevelTest, AFastFailoverIsNotBlamedForTheTimeoutOfTheClients) {
-  Leads("n1", 0, 1);
-  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kPaused);
-  Leads("n2", 8200 * kMillisecond, 2);
-  scenario_.workload.timeout = 2 * kSecond;
-  EXPECT_TRUE(
-      Why().ends_with("(workload.timeout): they reached the new leader 1.8 s "
-                      "after it took over"))
-      << Why();
-  scenario_.workload.timeout = 100 * kMillisecond;
-  EXPECT_EQ(Why(), "the leader n1 was down, and n2 took over at 8.2 s");
-}
-
-TEST_F(ServiceLevelTest, ClientsDoNotWaitForTheTimeoutOfAFollower) {
-  Leads("n1", 0, 1);
-  Leads("n2", 7990 * kMillisecond, 1, reports::NodeEventKind::kDown);
-  scenario_.workload.timeout = 2 * kSecond;
-  EXPECT_EQ(Why(), "n2 was down");
-}
-
-TEST_F(ServiceLevelTest, ALongDeadNodeCountsOnlyForAMissingMajority) {
-  Leads("n1", 0, 1);
-  Leads("n3", kSecond, 1, reports::NodeEventKind::kDown);
-  AddFault(FaultKind::kSlowDisk, NodeId(2), "n2");
-  EXPECT_EQ(Why(), "the disk of n2 was slow");
-  Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
-  EXPECT_EQ(Why(), "the leader n1 was down, and no other node took over");
-  Leads("n1", 9900 * kMillisecond, 2);
-  EXPECT_EQ(Why(), "n1, n3 were down");
-}
-
-TEST_F(ServiceLevelTest, ASymptomDoesNotHideTheFaults) {
-  AddFault(FaultKind::kIoError, NodeId(2), "n2").fired_at = 8 * kSecond;
-  AddFault(FaultKind::kPartition, NodeId(9), "n9").fired_at = 8 * kSecond;
-  EXPECT_EQ(Why(), "there was no leader; the disk of n2 failed");
-}
-
-TEST_F(ServiceLevelTest, AConfigServiceThatIsDownIsNamed) {
-  Leads("n1", 0, 1);
-  for (const char* node : {"m1", "m2", "n3"}) {
-    Leads(node, 8 * kSecond, 1, reports::NodeEventKind::kDown);
-  }
-  EXPECT_EQ(Why(), "n3 was down; the config service was down");
-}
-
-TEST_F(ServiceLevelTest, ConflictsAndLostMessagesAreCausesToo) {
-  Leads("n1", 0, 1);
-  scenario_.network.quality.loss = 10'000;
-  EXPECT_EQ(Why(), "the scenario's network drops messages");
-  scenario_.network.quality.loss = 0;
-  const std::size_t txn = s_.history.CallTxn(
-      {.op_id = 1'000'000, .attempts = 5}, {1'000'000, 8 * kSecond});
-  s_.history.CompleteTxn(txn, reports::Outcome::kOk, {1'000'001, 10 * kSecond});
-  EXPECT_EQ(Why(), "transactions conflicted and restarted");
-}
-
-TEST_F(ServiceLevelTest, AShortFaultIsNamedAndAHarmlessLongOneIsNot) {
-  ServeEvenly();
-  for (std::uint64_t t = 8000; t < 8200; t += 10) s_.Put("y", t, t + 30);
-  AddFault(FaultKind::kSlowDisk, NodeId(3), "n3");
-  LedgerEntry& brief = AddFault(FaultKind::kSlowCpu, NodeId(1), "n1");
-  brief.fired_at = 8 * kSecond;
-  brief.ended_at = 8200 * kMillisecond;
-  EXPECT_EQ(Why(), "the CPU of n1 was slow");
-}
-
-TEST_F(ServiceLevelTest, FailedCallsAndOneLongCallAreNotEvenService) {
-  ServeEvenly();
-  s_.Put("y", 3000, 5500);
-  for (std::uint64_t t = 9100; t < 9110; ++t) {
-    s_[s_.Put("y", t, t + 2)].outcome = reports::Outcome::kFail;
-  }
-  Seal();
-  const std::vector<SlowPeriod> spells =
-      SlowPeriods(scenario_, result_, Streams(result_));
-  ASSERT_EQ(spells.size(), 2u);
-  EXPECT_EQ(spells[0].what, "a client waited 2.5 s");
-  EXPECT_EQ(spells[1].what, "10 of 210 calls failed or got no response");
-}
-
-TEST_F(ServiceLevelTest, NeighboursAreOneSpellAndTheRestIsCounted) {
-  s_ = Sketch();
-  result_.load_ended = 40 * kSecond;
-  // Every 3 s, two outages of 200 ms follow each other.
-  for (std::uint64_t t = 0; t < 36'000; t += 10) {
-    const bool outage = t % 3000 == 1000 || t % 3000 == 1400;
-    s_.Put("x", t, t + (outage ? 200 : 2));
-    if (outage) t += 200;
-  }
-  Seal();
-  std::size_t left_out = 0;
-  const std::vector<SlowPeriod> spells =
-      SlowPeriods(scenario_, result_, Streams(result_), &left_out);
-  ASSERT_EQ(spells.size(), 8u);
-  EXPECT_EQ(spells[0].time.length(), 600 * kMillisecond);
-  EXPECT_EQ(left_out, 4u);
-}
-
-TEST_F(ServiceLevelTest, MostOfARunMayBeSlow) {
-  s_ = Sketch();
-  for (std::uint64_t t = 0; t < 19'900; t += 10) {
-    s_.Put("x", t, t + (t < 5000 ? 2 : 30));
-  }
-  EXPECT_NE(Why(), "");
-}
-
-TEST_F(ServiceLevelTest, AnOutageIsExplainedByABusyDisk) {
-  Leads("n1", 0, 1);
-  result_.curves.nodes[0].disk_queue[8] = 50'000;
-  result_.curves.nodes[0].disk_queue[9] = 30'000;
-  Seal();
-  const std::vector<SlowPeriod> spells =
-      SlowPeriods(scenario_, result_, Streams(result_));
-  ASSERT_EQ(spells.size(), 1u);
-  EXPECT_EQ(spells[0].why,
-            "the disk of n1 was busy: up to 50 requests were queued");
-}
-
-TEST_F(ServiceLevelTest, AnOutageIsExplainedByADiskWithOneBusyUser) {
-  Leads("n1", 0, 1);
-  result_.curves.nodes[0].disk_queue.assign(20, 1'000);
-  Seal();
-  const std::vector<SlowPeriod> spells =
-      SlowPeriods(scenario_, result_, Streams(result_));
-  ASSERT_EQ(spells.size(), 1u);
-  EXPECT_EQ(spells[0].why, "the disk of n1 was busy");
-}
-
-TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheWorkOfAStorageEngine) {
-  Leads("n1", 0, 1);
-  NodeCurve& curve = result_.curves.nodes[0];
-  curve.work.resize(10);
-  curve.work[8] = {
-      .stalled = 900 * kMillisecond, .flushes = 2, .merged = 3 * kMiB};
-  EXPECT_EQ(Why(),
-            "writes on n1 waited 900 ms for its storage engine, which merged "
-            "3,072 KiB and wrote 2 checkpoints");
-  // Without a stall, the merge is a reason only if the disk was busy.
-  curve.work[8].stalled = 0;
-  EXPECT_EQ(Why(), "no response came in time");
-  curve.disk_queue[8] = curve.disk_queue[9] = 50'000;
-  EXPECT_EQ(Why(),
-            "the disk of n1 was busy: up to 50 requests were queued while n1 "
-            "merged 3,072 KiB and wrote 2 checkpoints");
-  curve.disk_queue[8] = curve.disk_queue[9] = 0;
-  curve.work[9] = {.received = 20 * kMiB};
-  EXPECT_EQ(Why(),
-            "n1 received 20 MiB of a replica snapshot and merged 3,072 KiB and "
-            "wrote 2 checkpoints");
+  EXPECT_EQ(facts(), "In this period, calls did not succeed: no space (1).");
+  AddFault(FaultKind::kCrash, NodeId(3), "n3");
+  EXPECT_NE(facts().find("wait for every replica"), std::string::npos);
 }
 
 // ---- lost writes ----

@@ -34,18 +34,18 @@ class Tutorial(unittest.TestCase):
         return done.stdout + done.stderr
 
     def find_and_follow(self, program, violation, words):
-        said = self.call(1, program, "sweep", "--swarm", "--seeds", "1..40", "--junit", "junit.xml")
+        said = self.call(1, program, "fuzz", "--seeds", "1..40", "--junit", "junit.xml")
         self.assertIn(violation, said)
         capsule = glob.glob(self.folder + "/results/latest/findings/*/capsule.toml")[0]
         self.assertTrue(os.path.exists(os.path.join(os.path.dirname(capsule), "report.html")))
         with open(self.folder + "/junit.xml", encoding="utf-8") as file:
             self.assertIn("<failure", file.read())
         self.assertIn(violation, self.call(1, program, "replay", capsule))
-        self.assertIn(words, self.call(0, program, "explain", capsule))
-        self.call(0, program, "verify", capsule)
+        self.assertIn(words, self.call(1, program, "replay", capsule, "-v"))
+        self.call(0, program, "replay", "--twice", capsule)
         self.call(0, program, "shrink", capsule, "--no-probe", "--for", "20min", "-o", "small.toml")
         self.assertIn(violation, self.call(1, program, "run", "small.toml"))
-        self.call(0, program + "_fixed", "sweep", "--swarm", "--seeds", "1..40")
+        self.call(0, program + "_fixed", "fuzz", "--seeds", "1..40")
 
     def test_the_missing_sync(self):
         self.find_and_follow("two_phase_commit", "safety/always", "aborts")

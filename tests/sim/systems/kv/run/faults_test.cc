@@ -164,9 +164,9 @@ TEST(ClusterFaults, ANodeRefusesTheDiskOfAnother) {
     const RunResult result = MustRun(scenario);
     ExpectHealthy(result);
     ASSERT_EQ(result.halts.size(), 1u);
-    EXPECT_NE(result.halts[0].why.find("belongs to n1, but this is n2"),
+    EXPECT_NE(result.halts[0].message.find("belongs to n1, but this is n2"),
               std::string::npos)
-        << result.halts[0].why;
+        << result.halts[0].message;
   }
 }
 

@@ -3,7 +3,7 @@
 
 #include "gtest/gtest.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "sim/verdict/judge.h"
+#include "sim/triage/rerun.h"
 
 namespace wringer::sim {
 namespace {
@@ -23,16 +23,13 @@ TEST(Causes, TheNeededFaultsOfALongRunAreFoundBeyondTheBudget) {
     ])",
                                            "test", {});
   ASSERT_TRUE(parsed.ok());
-  const Scenario& scenario = *parsed.scenario;
-  RunOptions options;
-  options.seed = 1;
-  const auto result = sim::Run(scenario, options);
-  ASSERT_TRUE(result.ok());
-  const Verdict verdict = Judge(scenario, *result);
-  const JudgedRun run{scenario, *result, verdict};
-  const std::optional<Incident> incident = IncidentOf(run);
-  ASSERT_TRUE(incident.has_value());
-  const Causes causes = FindCauses(run, *incident, {.events = 1});
+  const auto run = RunOnce(*parsed.scenario, 1);
+  ASSERT_TRUE(run.ok());
+  TrialRunner reruns(run->scenario, TargetFailureOf(run->judged()), {});
+  RerunBudget budget = BudgetOf(run->scenario, {});
+  budget.events = 1;
+  reruns.SetBudget(budget);
+  const Causes causes = FindCauses(run->judged(), SettingTrials::kAll, &reruns);
   ASSERT_EQ(causes.faults.size(), 1u);
   EXPECT_EQ(causes.faults[0].id, "power");
   EXPECT_TRUE(causes.minimal());

@@ -1,18 +1,18 @@
 // Tests the limit of the real time of a run.
-#include "sim/triage/execute.h"
+#include "sim/triage/wall_limit.h"
 
 #include <signal.h>
 #include <unistd.h>
 
 #include "gtest/gtest.h"
-#include "sim/cli/commands.h"
+#include "sim/verdict/exit_code.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 TEST(WallLimit, ATimerSignalAfterTheRunDoesNotEndTheProcess) {
-  sim::RunOptions run;
-  KeepWallLimit(sim::Scenario(), &run);
+  RunOptions run;
+  KeepWallLimit(Scenario(), &run);
   EndWallLimit();
   EXPECT_EXIT(
       {
@@ -27,9 +27,9 @@ TEST(WallLimit, ATimerSignalAfterTheRunDoesNotEndTheProcess) {
 TEST(WallLimit, ARunWithoutCpuTimeIsNotBlamed) {
   EXPECT_EXIT(
       {
-        sim::Scenario scenario;
+        Scenario scenario;
         scenario.run.limits.wall = -10 * kSecond;
-        sim::RunOptions run;
+        RunOptions run;
         KeepWallLimit(scenario, &run);
         ::raise(SIGALRM);
         ::_exit(0);
@@ -41,10 +41,10 @@ TEST(WallLimit, ARunWithoutCpuTimeIsNotBlamed) {
 TEST(WallLimit, TheTimerDoesNotEndARunThatPrints) {
   EXPECT_EXIT(
       {
-        sim::Scenario scenario;
+        Scenario scenario;
         scenario.run.limits.wall = -100 * kSecond;
-        sim::RunOptions run;
-        run.trace_sink = [](const sim::TraceLine&) { ::raise(SIGALRM); };
+        RunOptions run;
+        run.trace_sink = [](const TraceLine&) { ::raise(SIGALRM); };
         KeepWallLimit(scenario, &run);
         run.trace_sink({});
         ::_exit(0);
@@ -55,29 +55,24 @@ TEST(WallLimit, TheTimerDoesNotEndARunThatPrints) {
 TEST(WallLimit, AnEventThatNeverEndsEndsTheProcess) {
   EXPECT_EXIT(
       {
-        sim::Scenario scenario;
+        Scenario scenario;
         scenario.run.limits.wall = -10 * kSecond;
-        sim::RunOptions run;
+        RunOptions run;
         KeepWallLimit(scenario, &run);
         for (volatile int turns = 0;;) turns = turns + 1;
       },
-      testing::ExitedWithCode(sim::kInconclusive), "an event hangs");
+      testing::ExitedWithCode(kInconclusive), "an event hangs");
 }
 
 TEST(WallLimit, ARunThatEndsOnABusyMachineSaysSo) {
-  EXPECT_EXIT(
-      {
-        sim::Scenario scenario;
-        scenario.run.limits.wall = 1;
-        sim::RunOptions run;
-        KeepWallLimit(scenario, &run);
-        ::usleep(100'000);
-        const bool late = run.out_of_time();
-        EndWallLimit();
-        ::_exit(late ? 0 : 1);
-      },
-      testing::ExitedWithCode(0), "the machine was busy");
+  Scenario scenario;
+  scenario.run.limits.wall = 1;
+  RunOptions run;
+  KeepWallLimit(scenario, &run);
+  ::usleep(100'000);
+  EXPECT_TRUE(run.out_of_time());
+  EXPECT_TRUE(EndWallLimit().starts_with("the machine was busy"));
 }
 
 }  // namespace
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -3,11 +3,11 @@
 #include <string>
 
 #include "gtest/gtest.h"
-#include "sim/triage/shrink/settings_list.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/swarm/swarm.h"
+#include "sim/triage/shrink/settings_list.h"
 #include "tests/source_path.h"
 
 namespace wringer::sim {

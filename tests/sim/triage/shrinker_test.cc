@@ -9,14 +9,14 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
-#include "sim/triage/shrink/edits.h"
-#include "sim/triage/reruns.h"
-#include "sim/triage/shrink/ranges.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/scenario/schema.h"
+#include "sim/triage/shrink/edits.h"
+#include "sim/triage/shrink/needed_faults.h"
+#include "sim/triage/shrink/ranges.h"
 
 namespace wringer::sim {
 namespace {
@@ -26,35 +26,29 @@ class FakeProber final : public Prober {
   using Fails = std::function<bool(const Scenario&)>;
   explicit FakeProber(Fails fails) : fails_(std::move(fails)) {}
 
-  std::optional<ProbeResult> Look(const Scenario& scenario) override {
-    ProbeResult sight;
-    sight.same = Try(scenario);
-    return sight;
-  }
-  std::optional<std::size_t> FirstFailing(
-      const std::vector<Scenario>& proposals) override {
-    for (std::size_t i = 0; i < proposals.size() && !stopped(); ++i) {
-      if (Try(proposals[i])) return i;
+  std::vector<Trial> Try(const std::vector<Scenario>& proposals,
+                         const Accept& accept) override {
+    std::vector<Trial> trials;
+    for (const Scenario& one : proposals) {
+      if (stopped() || (!trials.empty() && accept(trials.back()))) break;
+      ++runs_;
+      // Like the real prober, accept only valid scenarios.
+      const ParseResult read = ParseScenario(DumpScenario(one), "proposal");
+      Trial& trial = trials.emplace_back();
+      trial.same = read.ok() && fails_(*read.scenario);
+      trial.events = events(one);
     }
-    return std::nullopt;
-  }
-  std::vector<bool> Failing(const std::vector<Scenario>& proposals) override {
-    std::vector<bool> failing;
-    for (const Scenario& one : proposals) failing.push_back(Try(one));
-    return failing;
+    return trials;
   }
   bool stopped() const override { return runs_ >= limit_; }
   std::uint64_t runs() const override { return runs_; }
   void StopAfter(std::uint64_t runs) { limit_ = runs; }
 
- private:
-  bool Try(const Scenario& scenario) {
-    ++runs_;
-    // Like the real prober, accept only valid scenarios.
-    const ParseResult read = ParseScenario(DumpScenario(scenario), "proposal");
-    return read.ok() && fails_(*read.scenario);
-  }
+  std::function<std::uint64_t(const Scenario&)> events = [](const Scenario&) {
+    return 1;
+  };
 
+ private:
   Fails fails_;
   std::uint64_t runs_ = 0;
   std::uint64_t limit_ = 1'000'000;
@@ -240,6 +234,22 @@ TEST(Shrinker, ContinuesWithDrawnOperationsIfTheListDoesNotFail) {
   EXPECT_LT(result.after.length, 1 * kSecond);
 }
 
+TEST(Shrinker, RemovesPinnedClientsAndKeepsAPaceThatSavesEvents) {
+  Scenario s = Large();
+  s.workload.script.clear();
+  s.workload.pinned_clients = 5;
+  s = *ParseScenario(DumpScenario(s), "slow",
+                     {.settings = {"workload.pace=closed 200ms"}})
+           .scenario;
+  FakeProber prober([](const Scenario&) { return true; });
+  prober.events = [&](const Scenario& one) {
+    return one.workload.pace == s.workload.pace ? 100u : 4000u;
+  };
+  const Scenario small = Shrinker(&prober, {}, nullptr).Run(s).scenario;
+  EXPECT_EQ(small.workload.clients, 1u);
+  EXPECT_EQ(small.workload.pace, s.workload.pace);
+}
+
 TEST(Shrinker, KeepsAnOptionOfAnotherModelIfTheFailureNeedsIt) {
   const auto fails = [](const Scenario& s) {
     return Kv(s).replication.raft.keep_entries == 20;
@@ -366,8 +376,44 @@ TEST(Edits, AHealNoLongerNamesRemovedFaults) {
   heal.kind = FaultKind::kHeal;
   heal.faults = {"a", "b"};
   s.faults.timeline.push_back(heal);
-  const Scenario next = WithFaults(s, {1, 4});
-  EXPECT_EQ(next.faults.timeline[1].faults, std::vector<std::string>{"b"});
+  EXPECT_EQ(WithOnlyFaults(s, {}, {"b"}).faults.timeline.at(1).faults,
+            std::vector<std::string>{"b"});
+  EXPECT_EQ(WithOnlyFaults(s, {}, {"c"}).faults.timeline.size(), 1u);
+}
+
+// The hints of the trial are misleading for most sets: the failure was
+// detected before the last faults, and every third fault had no effect.
+TEST(NeededFaults, AreExactlyThoseWithoutWhichTheRunPasses) {
+  Scenario s;
+  Trial trial{{.detected_at = 8 * kSecond}};
+  for (Nanos i = 0; i < 12; ++i) {
+    s.faults.timeline.push_back(
+        FaultOf("f" + std::to_string(i), FaultKind::kPause, i * kSecond, 1));
+    trial.fired["f" + std::to_string(i)] = {i * kSecond, i % 3 != 0};
+  }
+  s.name = "twelve";
+  s.run.length = 20 * kSecond;
+  const auto search = [&](const std::set<std::string>& needed,
+                          std::uint64_t budget) {
+    FakeProber prober([&](const Scenario& one) {
+      return std::ranges::all_of(needed, [&](const std::string& id) {
+        return std::ranges::count(one.faults.timeline, id, &FaultSpec::id) > 0;
+      });
+    });
+    prober.StopAfter(budget);
+    return NeededFaults(s, trial, &prober,
+                        [](const Trial& one) { return one.same; });
+  };
+  for (unsigned bits = 0; bits < 1 << 12; bits += 131) {
+    std::set<std::string> needed;
+    for (unsigned i = 0; i < 12; ++i) {
+      if (bits >> i & 1) needed.insert("f" + std::to_string(i));
+    }
+    EXPECT_EQ(search(needed, 1000), needed);
+    EXPECT_TRUE(std::ranges::includes(search(needed, 4), needed));
+  }
+  // The last effective fault before the failure takes two runs.
+  EXPECT_EQ(search({"f8"}, 2), std::set<std::string>{"f8"});
 }
 
 TEST(Ranges, TellHowExactATimeHasToBe) {
@@ -384,68 +430,6 @@ TEST(Ranges, TellHowExactATimeHasToBe) {
   EXPECT_TRUE(tolerance.operations[0].to_the_end);
   EXPECT_TRUE(tolerance.any_value[0]);
   EXPECT_EQ(tolerance.seeds_failing, tolerance.seeds_tried);
-}
-
-TEST(ParallelProber, AnswersTheSameWithAnyNumberOfWorkers) {
-  std::vector<Scenario> proposals;
-  for (std::uint32_t nodes = 1; nodes <= 9; ++nodes) {
-    proposals.push_back(Scenario{});
-    proposals.back().cluster.nodes = nodes;
-  }
-  for (const int workers : {1, 2, 5}) {
-    ParallelProber prober(
-        {.workers = workers},
-        [](const Scenario& s) {
-          ProbeResult sight;
-          sight.same = s.cluster.nodes >= 4;
-          return sight;
-        },
-        [](const JobResult&) { return ProbeResult{}; }, nullptr);
-    EXPECT_EQ(prober.FirstFailing(proposals), 3u) << workers;
-    EXPECT_TRUE(prober.Look(proposals[5])->same);
-  }
-}
-
-TEST(ParallelProber, TriesNothingTwice) {
-  ParallelProber prober(
-      {.workers = 1}, [](const Scenario&) { return ProbeResult{}; },
-      [](const JobResult&) { return ProbeResult{}; }, nullptr);
-  prober.Look(Scenario{});
-  prober.Look(Scenario{});
-  EXPECT_EQ(prober.runs(), 1u);
-  EXPECT_EQ(prober.cached(), 1u);
-}
-
-TEST(ParallelProber, ADeathOfTheEngineIsAnAnswer) {
-  ParallelProber prober(
-      {.workers = 1},
-      [](const Scenario& s) -> ProbeResult {
-        if (s.cluster.nodes > 3) std::abort();
-        return {};
-      },
-      [](const JobResult& death) {
-        ProbeResult sight;
-        sight.same = death.fate == JobFate::kCrashed && death.signal != 0;
-        return sight;
-      },
-      nullptr);
-  Scenario deadly;
-  deadly.cluster.nodes = 4;
-  EXPECT_EQ(prober.FirstFailing({Scenario{}, deadly}), 1u);
-}
-
-TEST(ParallelProber, StopsWhenItIsTold) {
-  bool go_on = true;
-  ParallelProber prober(
-      {.workers = 1}, [](const Scenario&) { return ProbeResult{}; },
-      [](const JobResult&) { return ProbeResult{}; },
-      [&go_on] { return go_on; });
-  EXPECT_TRUE(prober.Look(Scenario{}));
-  go_on = false;
-  Scenario other;
-  other.cluster.nodes = 5;
-  EXPECT_FALSE(prober.Look(other));
-  EXPECT_TRUE(prober.stopped());
 }
 
 }  // namespace

@@ -28,12 +28,9 @@ Scenario Crashing() {
 }
 
 Scenario CapsuleOf(const Scenario& scenario, const RunResult& result) {
-  return MakeCapsule(scenario, result,
-                     {.violation = "safety/lost-ack",
-                      .fingerprint = "7f3a9c",
-                      .summary = "an acknowledged write is gone",
-                      .at = 1 * kSecond},
-                     "this build");
+  Verdict verdict;
+  verdict.violations.push_back({{Rule::kLostAcks}, "safety/lost-ack"});
+  return MakeCapsule({scenario, result, verdict}, {});
 }
 
 TEST(Capsule, IsAScenarioWithTheSameDigestAndEverythingExplicit) {
@@ -45,7 +42,7 @@ TEST(Capsule, IsAScenarioWithTheSameDigestAndEverythingExplicit) {
   EXPECT_FALSE(read.scenario->faults.random);
   EXPECT_EQ(read.scenario->seed, 9u);
   EXPECT_EQ(RunOf(*read.scenario, 9).digest, result.digest);
-  EXPECT_EQ(read.scenario->capsule->fingerprint, "7f3a9c");
+  EXPECT_EQ(read.scenario->capsule->signature, Signature{"safety/lost-ack"});
 }
 
 TEST(Capsule, KnowsItsRunAgain) {

@@ -1,0 +1,137 @@
+"""wringer keep: kept failures run first, and only committed files make a failure known.
+
+known_programs_test.py has the cases that need programs as nodes.
+
+Usage: keep_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import glob
+import json
+import os
+import pathlib
+import re
+import sys
+import unittest
+import xml.etree.ElementTree
+
+import test_util
+
+BROKEN = 'mutants = ["wal_ack_before_sync"]\n' + test_util.TINY
+
+
+class Project(test_util.InScratch):
+    """Commands run in the test's directory, as in a user's checkout."""
+
+    def call(self, code, *words):
+        done = test_util.wringer(*words, cwd=self.folder)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def summary(self, code, *words):
+        """Makes a sweep; self.output is what it has printed."""
+        self.output = self.call(code, "sweep", *words, "--reruns", "0")
+        return json.loads(pathlib.Path(self.latest("summary.json")).read_text(encoding="utf-8"))
+
+    def keep(self, *flags):
+        """Keeps the failure of the latest sweep, and returns the file."""
+        [file] = json.loads(self.call(0, "keep", "results/latest", *flags, "--json"))["files"]
+        return file
+
+    def edit(self, name, pattern, new):
+        text, count = re.subn(pattern, new, pathlib.Path(self.path(name)).read_text(encoding="utf-8"), flags=re.M)
+        self.assertGreater(count, 0, pattern)
+        self.write(name, text)
+
+
+class Regressions(Project):
+    def test_a_kept_failure_runs_first_and_fails_until_it_is_fixed(self):
+        self.write("s.toml", BROKEN)
+        [found] = self.summary(1, "s.toml", "--seeds", "1..2")["buckets"]
+        kept = self.keep()
+        self.assertEqual(kept, f"kept/{found['name']}.toml")
+        self.assertIn("exists", self.call(2, "keep", found["name"]))
+        self.write("s.toml", test_util.TINY)
+        for flags in [], ["--swarm"]:
+            [again] = self.summary(1, "s.toml", *flags, "--runs", "1")["buckets"]
+            self.assertEqual((again["name"], again["scenario"]), (found["name"], kept))
+        self.edit(kept, r"^mutants.*", "")
+        self.assertEqual(self.summary(0, "s.toml", "--seeds", "1..2")["runs"], 3)
+
+    def test_a_passing_run_is_not_kept(self):
+        self.assertIn("nothing to keep", self.call(2, "keep", "tiny.toml", "--seed", "1"))
+
+    def test_a_renamed_scenario_does_not_lose_its_kept_failures(self):
+        self.call(0, "keep", self.write("s.toml", BROKEN), "--seed", "7")
+        os.rename(self.path("s.toml"), self.path("new.toml"))
+        self.assertIn('there is no "s.toml"', self.call(2, "sweep", "new.toml"))
+
+    def test_an_unchanged_bug_fails_every_sweep(self):
+        self.call(0, "init")
+        self.edit("first.toml", '{ ack = "sync" }', '{ ack = "async" }')
+        self.edit("first.toml", "100ms..900ms", "10ms..500ms")
+        self.summary(1, "first.toml", "--seeds", "11..20")
+        self.summary(0, "first.toml", "--seeds", "1..10")  # these seeds miss the bug
+        self.summary(1, "first.toml", "--seeds", "21..30")
+        self.keep()
+        self.summary(1, "first.toml", "--seeds", "1..10")
+
+    def test_a_generated_failure_has_one_explanation(self):
+        self.call(1, "fuzz", "--set", "replication.model=raft", "--mutant", "raft_vote_not_persisted", "--seeds", "3..3")
+        [report] = glob.glob(self.latest("findings/*/report.json"))
+        saved = json.loads(pathlib.Path(report).read_text(encoding="utf-8"))
+        replayed = json.loads(self.call(1, "replay", "results/latest", "--json", "-q"))
+        self.assertIsNotNone(saved["failure"]["shrunk_from"])
+        self.assertEqual((replayed["digest"], replayed["failure"]["steps"]), (saved["digest"], saved["failure"]["steps"]))
+
+
+class Known(Project):
+    def setUp(self):
+        super().setUp()
+        self.write("s.toml", BROKEN)
+        self.summary(1, "s.toml", "--seeds", "1..4")
+        self.kept = self.keep("--known")
+
+    def test_matching_runs_are_counted_and_skipped(self):
+        self.edit(self.kept, '^known.reason = ""', 'known.reason = "issue 123"')
+        doc = self.summary(0, "s.toml", "--seeds", "1..4")
+        [known] = doc["known"]
+        self.assertEqual((doc["failed"], doc["known_runs"], known["stale"], doc["warnings"]), (0, known["runs"] + 1, False, []))
+        self.assertIn(f"{doc['known_runs']} runs match {self.kept}: issue 123", self.output)
+        junit = xml.etree.ElementTree.parse(self.latest("junit.xml"))
+        self.assertIn("issue 123", junit.find(".//testcase[@name='s.toml']/skipped").get("message"))
+        self.assertIsNone(junit.find(".//failure"))
+
+    def test_the_file_of_another_scenario_does_not_apply(self):
+        self.write("other.toml", BROKEN)
+        [bucket] = self.summary(1, "s.toml", "other.toml", "--seeds", "1..4")["buckets"]
+        self.assertEqual({example["scenario"] for example in bucket["examples"]}, {"other.toml"})
+
+    def test_every_violation_must_match(self):
+        doc = self.summary(1, "s.toml", "--seeds", "1..4", "--set", "expect.latency.p99=1us")
+        self.assertEqual([bucket["violation"] for bucket in doc["buckets"]], ["expectation/latency"])
+
+    def test_a_failure_above_its_rate_fails_the_sweep(self):
+        self.edit(self.kept, r'^known.max_rate = ".*?"', 'known.max_rate = "5%"')
+        doc = self.summary(1, "s.toml", "--seeds", "1..8")
+        self.assertEqual((doc["buckets"], doc["known"][0]["excess"]["runs"]), ([], 8))
+        self.assertIn("more than its max_rate of 5 %", self.output)
+        self.assertIn("max_rate", xml.etree.ElementTree.parse(self.latest("junit.xml")).find(".//failure").get("message"))
+
+    def test_a_match_with_only_a_rule_needs_a_rate(self):
+        self.edit(self.kept, r"^known.max_rate.*", "")
+        self.summary(0, "s.toml", "--seeds", "1..2")
+        self.assertIn("may hide every safety/promise", self.output)
+
+    def test_a_reproducer_that_passes_is_a_warning(self):
+        self.edit(self.kept, r"^mutants.*", "")
+        self.assertTrue(self.summary(0, "s.toml", "--seeds", "1..2")["known"][0]["stale"])
+        self.assertIn("fixed or stale", self.output)
+
+    def test_limits_have_not_held_if_their_run_is_a_known_failure(self):
+        self.write("s.toml", "seed = 7\n" + BROKEN + '[expect]\nlatency.p99 = "10s"\n')
+        test_util.wringer("fuzz", "s.toml", "--seeds", "1..1", "--reruns", "0", cwd=self.folder)
+        notes = json.loads(pathlib.Path(self.latest("summary.json")).read_text(encoding="utf-8"))["notes"]
+        self.assertIn("expect.latency: not judged under generated faults", notes)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)
