@@ -6,6 +6,7 @@ wringer_library(
     annotations.cc
     bug_report.cc
     check_lines.cc
+    check_page.cc
     curves.cc
     figures/latency_figure.cc
     figures/order_figure.cc
@@ -33,4 +34,5 @@ wringer_library(
     reports_report
     reports_viewer
   PRIVATE_DEPS
+    reports_transactions
     ZLIB::ZLIB)

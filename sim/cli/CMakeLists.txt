@@ -53,14 +53,12 @@ wringer_library(
   SOURCES
     campaign/doctor_command.cc
     check/check_command.cc
-    check/check_page.cc
     check/check_txns.cc
     query/query_command.cc
     query/query_text.cc
     run/crashcheck_command.cc
     run/crashcheck_scenario.cc
     score/score_command.cc
-    score/score_text.cc
     start/init_command.cc
     start/mutants_command.cc
     start/playground_command.cc

@@ -8,3 +8,4 @@ wringer_library(
 
 add_subdirectory(program)
 add_subdirectory(verdict)
+add_subdirectory(report)

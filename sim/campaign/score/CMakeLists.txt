@@ -2,5 +2,6 @@ wringer_library(
   sim_score
   SOURCES
     score_board.cc
+    score_text.cc
   DEPS
     sim_sweep)

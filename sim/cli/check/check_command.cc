@@ -20,6 +20,7 @@
 #include "reports/history/unpack.h"
 #include "reports/history/utf8.h"
 #include "reports/render/check_lines.h"
+#include "reports/render/check_page.h"
 #include "reports/render/figures/latency_figure.h"
 #include "reports/render/figures/order_figure.h"
 #include "reports/render/foreign_timeline.h"
@@ -30,7 +31,6 @@
 #include "reports/report/check_labels.h"
 #include "reports/report/sequence.h"
 #include "reports/transactions/transactions.h"
-#include "sim/cli/check/check_page.h"
 #include "sim/cli/check/check_txns.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
@@ -138,9 +138,9 @@ int WithPage(
     if (value) absl::StrAppend(&command, " ", name, " ", ShellQuoted(*value));
   }
   const absl::Status written = sim::WriteFile(
-      options.html,
-      CheckPage(options.history, command, results,
-                reports::LatencyFigure(history, results), operations_of));
+      options.html, reports::CheckPage(options.history, command, results,
+                                       reports::LatencyFigure(history, results),
+                                       operations_of));
   return written.ok() ? code : FailTool(written);
 }
 

@@ -2,9 +2,6 @@ wringer_library(
   sim_cli_crashcheck
   SOURCES
     program_command.cc
-    program_page.cc
-    program_text.cc
   DEPS
-    reports_render
     sim_cli
-    sim_program_verdict)
+    sim_program_report)

@@ -9,12 +9,12 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "sim/campaign/results_dir.h"
-#include "sim/cli/crashcheck/program_page.h"
-#include "sim/cli/crashcheck/program_text.h"
 #include "sim/cli/crashcheck_program.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/crashcheck/program/saved_case.h"
+#include "sim/crashcheck/report/program_page.h"
+#include "sim/crashcheck/report/program_text.h"
 #include "sim/crashcheck/verdict/program_check.h"
 #include "sim/crashcheck/verdict/real_file_system.h"
 #include "sim/explain/report/program.h"
@@ -277,7 +277,7 @@ std::vector<std::string> SaveFindings(const CommonOptions& common,
     if (finding.saved.verify.empty()) break;
     const std::string below = absl::StrCat("/findings/", folders.size() + 1);
     const absl::Status saved = sim::SaveCase(
-        finding.saved, FindingReadme(options, result, i), *place + below);
+        finding.saved, sim::FindingReadme(options, result, i), *place + below);
     if (!saved.ok()) {
       PrintError(saved.message());
       return {};
@@ -368,19 +368,19 @@ int CrashcheckProgram(const CommonOptions& common,
     }
     return refused;
   }
-  const int code = ExitCodeOf(*result);
+  const int code = sim::ExitCodeOf(*result);
   const std::vector<std::string> folders =
       SaveFindings(common, *check, *result);
-  if (!WriteIfAsked(options.html, ProgramPage(*check, *result, folders)) ||
-      !WriteIfAsked(options.junit, ProgramJUnit(*check, *result))) {
+  if (!WriteIfAsked(options.html, sim::ProgramPage(*check, *result, folders)) ||
+      !WriteIfAsked(options.junit, sim::ProgramJUnit(*check, *result))) {
     return sim::kToolFailed;
   }
   if (common.json) {
-    Out(ProgramJson(*check, *result, folders));
+    Out(sim::ProgramJson(*check, *result, folders));
     return code;
   }
   if (code != sim::kHeld || !common.quiet) {
-    Out(ProgramText(style, *check, *result, folders));
+    Out(sim::ProgramText(style, *check, *result, folders));
   }
   return code;
 }

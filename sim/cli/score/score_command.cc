@@ -17,9 +17,9 @@
 #include "engine/base/suggest.h"
 #include "sim/campaign/run_and_judge.h"
 #include "sim/campaign/score/score_board.h"
+#include "sim/campaign/score/score_text.h"
 #include "sim/campaign/sweep/host.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/score/score_text.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/triage/signature.h"
@@ -143,7 +143,7 @@ class Score {
     flags.on = true;
     flags.feature = options_.feature;
     const std::vector<std::string> settings =
-        WithModel(options_.settings, job.model);
+        sim::WithModel(options_.settings, job.model);
     sim::ParseResult drawn = sim::LoadSwarm("", settings);
     if (drawn.ok())
       drawn = sim::ScenarioOfSeed(flags, *drawn.scenario, job.seed);
@@ -296,11 +296,12 @@ int ScoreMutants(const CommonOptions& common, const ScoreOptions& options) {
   const sim::ScoreBoard& board = score.board();
   const ScoreVerdict verdict = VerdictOf(score, *waived);
   if (common.json) {
-    Out(ScoreJson(board, verdict.code == sim::kHeld, score.complete()) + "\n");
+    Out(sim::ScoreJson(board, verdict.code == sim::kHeld, score.complete()) +
+        "\n");
   } else {
     const reports::Style style = StyleFor(common, 1);
     Out(absl::StrCat(
-        ScoreText(board, options.settings, style),
+        sim::ScoreText(board, options.settings, style),
         style.Paint(verdict.code == sim::kHeld ? reports::Color::kGood
                                                : reports::Color::kBad,
                     verdict.word),

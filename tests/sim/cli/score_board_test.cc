@@ -8,7 +8,7 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
-#include "sim/cli/score/score_text.h"
+#include "sim/campaign/score/score_text.h"
 
 namespace wringer::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "sim/cli/check/check_page.h"
+#include "reports/render/check_page.h"
 
 #include "absl/strings/str_cat.h"
 #include "reports/check/check_history.h"
@@ -8,15 +8,11 @@
 #include "reports/report/check_labels.h"
 #include "reports/transactions/levels.h"
 
-namespace wringer::cli {
+namespace wringer::reports {
 namespace {
 
-using reports::CheckResult;
-using reports::CheckStatus;
-using reports::InTag;
-
 // "G-single-process: a stale read, on :x"
-std::string FindingTitle(const reports::Finding& finding) {
+std::string FindingTitle(const Finding& finding) {
   return absl::StrCat(
       finding.title.empty() ? finding.kind
                             : absl::StrCat(finding.kind, ": ", finding.title),
@@ -24,11 +20,11 @@ std::string FindingTitle(const reports::Finding& finding) {
 }
 
 std::string CheckHeadline(const std::vector<CheckResult>& results) {
-  const CheckStatus overall = reports::Overall(results);
+  const CheckStatus overall = Overall(results);
   for (const CheckResult& result : results) {
     if (!result.guaranteed || result.status != overall) continue;
     if (overall == CheckStatus::kViolated) {
-      return "Check failed: " + reports::CheckLabelsOf(result).violated;
+      return "Check failed: " + CheckLabelsOf(result).violated;
     }
     if (overall == CheckStatus::kInconclusive) {
       return absl::StrCat("The check “", result.name, "” is inconclusive");
@@ -56,18 +52,17 @@ std::string StatusCell(CheckStatus status) {
   return "<td>not checked</td>";
 }
 
-std::string FindingSection(const reports::Finding& finding,
+std::string FindingSection(const Finding& finding,
                            const std::string& operations, bool open) {
-  std::string where = reports::LinesText(finding);
+  std::string where = LinesText(finding);
   if (finding.count > 1 || !finding.counted_all) {
-    where = absl::StrCat("cases: ", reports::CasesText(finding),
+    where = absl::StrCat("cases: ", CasesText(finding),
                          where.empty() ? "" : "; this one in ", where);
   }
-  std::string out =
-      absl::StrCat("<details class=\"finding\"", open ? " open" : "",
-                   "><summary>", InTag("h2", FindingTitle(finding)),
-                   " <span class=\"t\">", where, "</span></summary>\n",
-                   reports::TxnFigure(finding.picture), operations, "<ol>\n");
+  std::string out = absl::StrCat(
+      "<details class=\"finding\"", open ? " open" : "", "><summary>",
+      InTag("h2", FindingTitle(finding)), " <span class=\"t\">", where,
+      "</span></summary>\n", TxnFigure(finding.picture), operations, "<ol>\n");
   // The figure has the sentences that describe the transactions.
   for (std::size_t i = finding.picture.rows.size();
        i < finding.explanation.size(); ++i) {
@@ -82,9 +77,9 @@ std::string ResultsTable(const std::vector<CheckResult>& results) {
       "\"checks\"><tbody>\n";
   std::string notes;
   for (const CheckResult& result : results) {
-    absl::StrAppend(
-        &out, "<tr>", InTag("td", reports::CheckLabelsOf(result).property),
-        StatusCell(result.status), InTag("td", result.summary), "</tr>\n");
+    absl::StrAppend(&out, "<tr>", InTag("td", CheckLabelsOf(result).property),
+                    StatusCell(result.status), InTag("td", result.summary),
+                    "</tr>\n");
     for (const std::string& note : result.notes) notes += InTag("li", note);
   }
   return absl::StrCat(
@@ -93,18 +88,17 @@ std::string ResultsTable(const std::vector<CheckResult>& results) {
       "</section>\n");
 }
 
-std::string LevelsTable(const std::vector<reports::LevelResult>& levels) {
+std::string LevelsTable(const std::vector<LevelResult>& levels) {
   if (levels.empty()) return "";
   std::string out =
       "<section><h2 id=\"levels\">Levels</h2>\n"
       "<table aria-labelledby=\"levels\"><thead><tr><th>Isolation</th><th>Any "
       "order</th><th>Session order</th><th>Real-time "
       "order</th></tr></thead><tbody>\n";
-  for (std::size_t i = 0; i < reports::kTxnIsolationCount; ++i) {
-    const auto isolation = reports::TxnIsolation(i);
-    absl::StrAppend(&out, "<tr>",
-                    InTag("th", reports::IsolationName(isolation)));
-    for (const reports::TxnOrder order : reports::kTxnOrders) {
+  for (std::size_t i = 0; i < kTxnIsolationCount; ++i) {
+    const auto isolation = TxnIsolation(i);
+    absl::StrAppend(&out, "<tr>", InTag("th", IsolationName(isolation)));
+    for (const TxnOrder order : kTxnOrders) {
       out += StatusCell(levels[std::size_t(LevelOf(isolation, order))].status);
     }
     absl::StrAppend(&out, "</tr>\n");
@@ -117,9 +111,9 @@ std::string LevelsTable(const std::vector<reports::LevelResult>& levels) {
 std::string CheckPage(
     Slice file, Slice command, const std::vector<CheckResult>& results,
     Slice overview,
-    absl::FunctionRef<std::string(const reports::Finding&)> operations_of) {
-  const CheckStatus overall = reports::Overall(results);
-  const reports::Finding* const first = reports::FirstFinding(results);
+    absl::FunctionRef<std::string(const Finding&)> operations_of) {
+  const CheckStatus overall = Overall(results);
+  const Finding* const first = FirstFinding(results);
   const std::string head = CheckHeadline(results);
   std::string body = absl::StrCat(
       "<main>\n<header>\n<p class=\"ids\">", InTag("span", file),
@@ -136,7 +130,7 @@ std::string CheckPage(
   }
   std::string levels;
   for (const CheckResult& result : results) {
-    for (const reports::Finding& finding : result.findings) {
+    for (const Finding& finding : result.findings) {
       if (&finding == first) continue;
       body += FindingSection(finding, operations_of(finding), /*open=*/false);
     }
@@ -147,7 +141,7 @@ std::string CheckPage(
                     "</section>\n");
   absl::StrAppend(&body, "<div class=\"two\">\n", ResultsTable(results), levels,
                   "</div>\n</main>\n");
-  return reports::FilledTemplate(InTag("title", head), body);
+  return FilledTemplate(InTag("title", head), body);
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::reports

@@ -1,52 +1,52 @@
-#include "sim/cli/crashcheck/program_page.h"
+#include "sim/crashcheck/report/program_page.h"
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "reports/render/html.h"
 #include "reports/render/html_text.h"
 #include "reports/render/junit.h"
-#include "sim/cli/crashcheck/program_text.h"
-#include "sim/cli/terminal.h"
+#include "sim/crashcheck/report/program_text.h"
+#include "sim/explain/report/program.h"
+#include "sim/verdict/exit_code.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using reports::InTag;
 
-std::string Headline(const sim::ProgramCheckResult& result) {
+std::string Headline(const ProgramCheckResult& result) {
   if (!result.findings.empty()) return result.findings.front().message;
-  for (const sim::RealResult& real : result.real) {
+  for (const RealResult& real : result.real) {
     if (real.failed > 0) return real.message;
   }
-  const sim::ProgramVerdict verdict = sim::VerdictOf(result);
-  if (verdict == sim::ProgramVerdict::kPass)
+  const ProgramVerdict verdict = VerdictOf(result);
+  if (verdict == ProgramVerdict::kPass)
     return "The check succeeded in each tested crash state";
-  return verdict == sim::ProgramVerdict::kCutShort
-             ? "The search was cut short"
-             : "The test was inconclusive";
+  return verdict == ProgramVerdict::kCutShort ? "The search was cut short"
+                                              : "The test was inconclusive";
 }
 
-std::string PageHeader(const sim::ProgramCheckOptions& options,
-                       const sim::ProgramCheckResult& result) {
+std::string PageHeader(const ProgramCheckOptions& options,
+                       const ProgramCheckResult& result) {
   constexpr const char* kFlags[] = {
       // by ProgramVerdict
       "<span class=\"flag fail\">\u2717 FAIL</span>",
       "<span class=\"flag\">? INCONCLUSIVE</span>",
       "<span class=\"flag\">? CUT SHORT</span>",
       "<span class=\"flag\">\u2713 PASS</span>"};
-  const char* const flag = kFlags[int(sim::VerdictOf(result))];
+  const char* const flag = kFlags[int(VerdictOf(result))];
   return absl::StrCat(
       "<header>\n<p class=\"ids\">", InTag("span", options.run), " ",
-      InTag("span", sim::BuildLine()), "</p>\n<div class=\"verdict\">", flag,
+      InTag("span", BuildLine()), "</p>\n<div class=\"verdict\">", flag,
       InTag("h1", Headline(result)), "\n",
       InTag("p", SummaryText(options, result)), "</div>\n</header>\n");
 }
 
 // Lists the steps of the program, with the lost steps in red.
-std::string StepsTable(const sim::ProgramFinding& finding) {
+std::string StepsTable(const ProgramFinding& finding) {
   if (finding.steps.empty()) return "";
   std::string out = "<div><h2>What the program did</h2>\n<table><tbody>\n";
-  for (const sim::ProgramStep& step : finding.steps) {
+  for (const ProgramStep& step : finding.steps) {
     absl::StrAppend(&out, step.lost ? "<tr class=\"bad\">" : "<tr>",
                     "<td class=\"sign\">", step.lost ? "\u2717" : "",
                     "</td><td>", InTag("b", step.text), "</td><td class=\"t\">",
@@ -57,9 +57,8 @@ std::string StepsTable(const sim::ProgramFinding& finding) {
                       "</td><td></td></tr>\n</tbody></table></div>\n");
 }
 
-std::string FindingSection(const sim::ProgramCheckOptions& options,
-                           const sim::ProgramCheckResult& result,
-                           std::size_t number,
+std::string FindingSection(const ProgramCheckOptions& options,
+                           const ProgramCheckResult& result, std::size_t number,
                            const std::vector<std::string>& folders) {
   std::string out = absl::StrCat(
       "<section class=\"two\">", StepsTable(result.findings[number]), "<div>",
@@ -74,8 +73,8 @@ std::string FindingSection(const sim::ProgramCheckOptions& options,
 
 }  // namespace
 
-std::string ProgramPage(const sim::ProgramCheckOptions& options,
-                        const sim::ProgramCheckResult& result,
+std::string ProgramPage(const ProgramCheckOptions& options,
+                        const ProgramCheckResult& result,
                         const std::vector<std::string>& folders) {
   std::string body = absl::StrCat("<main>\n", PageHeader(options, result));
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
@@ -93,8 +92,8 @@ std::string ProgramPage(const sim::ProgramCheckOptions& options,
                                  absl::StrCat(body, "</main>\n"));
 }
 
-std::string ProgramJUnit(const sim::ProgramCheckOptions& options,
-                         const sim::ProgramCheckResult& result) {
+std::string ProgramJUnit(const ProgramCheckOptions& options,
+                         const ProgramCheckResult& result) {
   reports::JUnitSuite suite;
   suite.name = "wringer crashcheck";
   suite.real_ns = result.milliseconds * 1'000'000;
@@ -103,15 +102,15 @@ std::string ProgramJUnit(const sim::ProgramCheckOptions& options,
   test.group = "crashcheck";
   test.real_ns = suite.real_ns;
   const int code = ExitCodeOf(result);
-  if (code == sim::kFinding) {
+  if (code == kFinding) {
     test.failure = Headline(result);
     test.failure_type = "power loss";
     test.failure_text = ProgramText({.ascii = true}, options, result, {});
-  } else if (code != sim::kHeld) {
+  } else if (code != kHeld) {
     test.skipped = ClosingText({.ascii = true}, options, result);
   }
   suite.cases.push_back(std::move(test));
   return reports::JUnitXml(suite);
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

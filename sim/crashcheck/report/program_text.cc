@@ -1,4 +1,4 @@
-#include "sim/cli/crashcheck/program_text.h"
+#include "sim/crashcheck/report/program_text.h"
 
 #include <algorithm>
 #include <vector>
@@ -6,10 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "reports/history/json_writer.h"
-#include "sim/cli/commands.h"
-#include "sim/cli/terminal.h"
+#include "sim/explain/report/program.h"
+#include "sim/verdict/exit_code.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using reports::Color;
@@ -35,9 +35,9 @@ std::string Listed(const std::vector<std::string>& profiles) {
   return out;
 }
 
-using Outcome = sim::SyncChange::Outcome;
+using Outcome = SyncChange::Outcome;
 
-// By sim::SearchStage: a name for programs, and what is covered after it.
+// By SearchStage: a name for programs, and what is covered after it.
 constexpr std::pair<const char*, const char*> kStages[] = {
     {"preview", "a sample of typical crash points"},
     {"acknowledgements",
@@ -50,46 +50,45 @@ constexpr std::pair<const char*, const char*> kStages[] = {
     {"combinations", "combinations of losses"},
     {"done", ""},
 };
-// By sim::ProgramVerdict and by Outcome.
+// By ProgramVerdict and by Outcome.
 constexpr const char* kVerdictNames[] = {"fail", "inconclusive", "cut_short",
                                          "pass"};
 constexpr const char* kOutcomeNames[] = {"found", "missed", "harmless",
                                          "undecided"};
 
-std::size_t CountOf(const sim::ProgramCheckResult& result, Outcome outcome) {
+std::size_t CountOf(const ProgramCheckResult& result, Outcome outcome) {
   return std::size_t(
-      std::ranges::count(result.score, outcome, &sim::SyncChange::outcome));
+      std::ranges::count(result.score, outcome, &SyncChange::outcome));
 }
 
-std::string FixText(const sim::TestedSync& cure) {
+std::string FixText(const TestedSync& cure) {
   if (cure.what.empty()) return "";
   if (cure.still_fail > 0) {
     return absl::StrCat("not found: with \"", cure.what, "\", ",
-                        sim::CountText(cure.still_fail), " of ",
-                        sim::CountText(cure.checked),
+                        CountText(cure.still_fail), " of ",
+                        CountText(cure.checked),
                         " crash states still fail in this way");
   }
   if (!cure.complete) {
     return absl::StrCat(cure.what,
                         ". Not confirmed: the retest was stopped after ",
-                        sim::Plural(cure.checked, "crash state"));
+                        Plural(cure.checked, "crash state"));
   }
-  return absl::StrCat(
-      cure.what, ". With this sync ",
-      cure.after_others ? "and those above " : "", "added, 0 of ",
-      sim::CountText(cure.checked), " fail",
-      cure.failed == 0
-          ? ""
-          : absl::StrCat(" in this way, but ", sim::CountText(cure.failed),
-                         " for another reason"));
+  return absl::StrCat(cure.what, ". With this sync ",
+                      cure.after_others ? "and those above " : "",
+                      "added, 0 of ", CountText(cure.checked), " fail",
+                      cure.failed == 0 ? ""
+                                       : absl::StrCat(" in this way, but ",
+                                                      CountText(cure.failed),
+                                                      " for another reason"));
 }
 
 // Says which stages of the search are complete.
-std::string CoverageText(const sim::ProgramCheckResult& result) {
+std::string CoverageText(const ProgramCheckResult& result) {
   if (result.complete) return "";
   std::vector<std::string> covered;
   std::vector<std::string> open;
-  const int last = int(sim::SearchStage::kCombinations);
+  const int last = int(SearchStage::kCombinations);
   for (int stage = 1; stage <= last; ++stage) {
     (stage < int(result.coverage.stage) ? covered : open)
         .push_back(kStages[stage].second);
@@ -101,20 +100,20 @@ std::string CoverageText(const sim::ProgramCheckResult& result) {
       "\nnot fully covered: ", absl::StrJoin(open, "; "), "\n");
 }
 
-std::string UntestedText(const sim::ProgramCheckOptions& options,
-                         const sim::ProgramCheckResult& result) {
+std::string UntestedText(const ProgramCheckOptions& options,
+                         const ProgramCheckResult& result) {
   std::string out;
   const auto add = [&](const auto&... text) {
     absl::StrAppend(&out, "not tested: ", text..., "\n");
   };
   if (result.coverage.sampled > 0) {
     add("all combinations of losses at ",
-        sim::Plural(result.coverage.sampled, "crash point"),
-        ", only a sample of ", sim::CountText(options.states_per_point),
+        Plural(result.coverage.sampled, "crash point"), ", only a sample of ",
+        CountText(options.states_per_point),
         " for each file system (--states)");
   }
   if (result.coverage.unread > 0) {
-    add(sim::Plural(result.coverage.unread, "change"),
+    add(Plural(result.coverage.unread, "change"),
         " to files that the check never reads");
   }
   if (result.accepts_old && result.findings.empty()) {
@@ -134,9 +133,9 @@ std::string UntestedText(const sim::ProgramCheckOptions& options,
   return out;
 }
 
-std::string ScoreText(const sim::ProgramCheckResult& result) {
+std::string ScoreText(const ProgramCheckResult& result) {
   std::string out;
-  for (const sim::SyncChange& change : result.score) {
+  for (const SyncChange& change : result.score) {
     absl::StrAppend(
         &out, "    ", reports::PadRight(kOutcomeNames[int(change.outcome)], 10),
         change.what,
@@ -147,34 +146,33 @@ std::string ScoreText(const sim::ProgramCheckResult& result) {
   const std::size_t found = CountOf(result, Outcome::kFound);
   return absl::StrCat(
       out, "score: ", found, " of ",
-      sim::Plural(found + CountOf(result, Outcome::kMissed), "harmful change"),
+      Plural(found + CountOf(result, Outcome::kMissed), "harmful change"),
       " found; ", CountOf(result, Outcome::kHarmless), " harmless, ",
       CountOf(result, Outcome::kUndecided), " undecided\n");
 }
 
-std::string FurtherText(const sim::ProgramCheckResult& result) {
+std::string FurtherText(const ProgramCheckResult& result) {
   std::string out;
   std::vector<std::string> tests;
   if (result.recoveries > 0) {
     tests.push_back(absl::StrCat("power loss during recovery (",
-                                 sim::Plural(result.recoveries, "time"), ")"));
+                                 Plural(result.recoveries, "time"), ")"));
   }
   if (result.repeats > 0) {
     tests.push_back(absl::StrCat("power loss during a second run (",
-                                 sim::Plural(result.repeats, "time"), ")"));
+                                 Plural(result.repeats, "time"), ")"));
   }
   if (result.failing_runs > 0) {
-    tests.push_back(absl::StrCat(sim::Plural(result.failing_runs, "run"),
+    tests.push_back(absl::StrCat(Plural(result.failing_runs, "run"),
                                  " in which writes or syncs fail"));
   }
   if (!tests.empty()) {
     absl::StrAppend(&out, "also tested: ", absl::StrJoin(tests, ", "), "; ",
-                    sim::Plural(result.further_states, "more crash state"),
-                    "\n");
+                    Plural(result.further_states, "more crash state"), "\n");
   }
   if (result.time_states > 0) {
     absl::StrAppend(
-        &out, "also tested: ", sim::Plural(result.time_states, "crash state"),
+        &out, "also tested: ", Plural(result.time_states, "crash state"),
         " in which a file's contents and modification time do not match\n");
   }
   if (!result.not_repeated.empty()) {
@@ -183,7 +181,7 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
                     "power loss: ",
                     result.not_repeated, "\n");
   }
-  for (const sim::RealResult& real : result.real) {
+  for (const RealResult& real : result.real) {
     absl::StrAppend(&out, "real ", FileSystemName(real.file_system),
                     real.late ? ", on a disk that reorders writes: " : ": ");
     if (real.crashes == 0) {
@@ -191,42 +189,39 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
                       real.message, "\n");
       continue;
     }
-    absl::StrAppend(&out, sim::CountText(real.failed), " of ",
-                    sim::Plural(real.crashes, "crash state"),
+    absl::StrAppend(&out, CountText(real.failed), " of ",
+                    Plural(real.crashes, "crash state"),
                     real.failed == 0 ? " failed" : " failed: ", real.message,
                     "\n");
   }
   return out;
 }
 
-void WriteRealAndScore(const sim::ProgramCheckResult& result,
+void WriteRealAndScore(const ProgramCheckResult& result,
                        reports::JsonWriter* out) {
   reports::JsonWriter& json = *out;
   json.Key("real").Array();
-  for (const sim::RealResult& real : result.real) {
+  for (const RealResult& real : result.real) {
     json.Object()
         .Field("file_system", real.file_system)
         .Field("late", real.late);
     json.Field("power_cuts", real.crashes).Field("failed", real.failed).End();
   }
   json.End().Key("score").Array();
-  for (const sim::SyncChange& change : result.score) {
+  for (const SyncChange& change : result.score) {
     json.Object().Field("change", change.what).Field("states", change.states);
     json.Field("outcome", kOutcomeNames[int(change.outcome)]).End();
   }
   json.End();
 }
 
-std::string FindingText(const Style& style,
-                        const sim::ProgramCheckOptions& options,
-                        const sim::ProgramCheckResult& result,
-                        std::size_t number,
+std::string FindingText(const Style& style, const ProgramCheckOptions& options,
+                        const ProgramCheckResult& result, std::size_t number,
                         const std::vector<std::string>& folders) {
-  const sim::ProgramFinding& finding = result.findings[number];
+  const ProgramFinding& finding = result.findings[number];
   std::string out = absl::StrCat(
       style.Paint(Color::kBad, style.Sign("✗", "x")), " in ",
-      sim::CountText(finding.states), " of ",
-      sim::Plural(finding.checked, "crash state"),
+      CountText(finding.states), " of ", Plural(finding.checked, "crash state"),
       finding.during.empty() ? "" : " ", finding.during,
       ", the check fails: ", style.Paint(Color::kBad, finding.message), "\n");
   for (const auto& [name, text] :
@@ -237,38 +232,35 @@ std::string FindingText(const Style& style,
 }
 
 // The message of the first failure, and the number of other findings.
-std::string FailureText(const sim::ProgramCheckResult& result) {
+std::string FailureText(const ProgramCheckResult& result) {
   if (result.findings.empty()) return "the check failed on a real file system";
   const std::size_t more = result.findings.size() - 1;
   return absl::StrCat(
       "the check failed after a crash: ", result.findings.front().message,
-      more == 0
-          ? ""
-          : absl::StrCat(" (and ", sim::Plural(more, "more finding"), ")"));
+      more == 0 ? ""
+                : absl::StrCat(" (and ", Plural(more, "more finding"), ")"));
 }
 
 // The last line of the output. It always agrees with the exit code.
-std::string VerdictLine(const Style& style,
-                        const sim::ProgramCheckResult& result) {
+std::string VerdictLine(const Style& style, const ProgramCheckResult& result) {
   const auto line = [&](Color color, const std::string& word,
                         const std::string& reason) {
     return absl::StrCat(style.Paint(color, word), "   ", reason, "\n");
   };
   switch (ExitCodeOf(result)) {
-    case sim::kHeld:
-      return line(
-          Color::kGood, "PASS",
-          absl::StrCat("no failure in ",
-                       sim::Plural(result.checked + result.further_states,
-                                   "crash state")));
-    case sim::kFinding:
+    case kHeld:
+      return line(Color::kGood, "PASS",
+                  absl::StrCat("no failure in ",
+                               Plural(result.checked + result.further_states,
+                                      "crash state")));
+    case kFinding:
       return line(Color::kBad, "FAIL", FailureText(result));
-    case sim::kSelfTestFailed:
+    case kSelfTestFailed:
       return line(Color::kBad, "FAIL",
                   absl::StrCat("--score: the search missed ",
-                               sim::Plural(CountOf(result, Outcome::kMissed),
-                                           "harmful change")));
-    case sim::kCutShort:
+                               Plural(CountOf(result, Outcome::kMissed),
+                                      "harmful change")));
+    case kCutShort:
       return line(Color::kWarn, "INCONCLUSIVE",
                   "no failure found, but a limit cut the test short");
     default:
@@ -279,53 +271,50 @@ std::string VerdictLine(const Style& style,
 
 }  // namespace
 
-int ExitCodeOf(const sim::ProgramCheckResult& result) {
-  if (CountOf(result, Outcome::kMissed) > 0) return sim::kSelfTestFailed;
-  if (CountOf(result, Outcome::kUndecided) > 0) return sim::kCutShort;
-  constexpr int kCodes[] = {sim::kFinding, sim::kInconclusive, sim::kCutShort,
-                            sim::kHeld};
-  return kCodes[int(sim::VerdictOf(result))];
+int ExitCodeOf(const ProgramCheckResult& result) {
+  if (CountOf(result, Outcome::kMissed) > 0) return kSelfTestFailed;
+  if (CountOf(result, Outcome::kUndecided) > 0) return kCutShort;
+  constexpr int kCodes[] = {kFinding, kInconclusive, kCutShort, kHeld};
+  return kCodes[int(VerdictOf(result))];
 }
 
-std::string SummaryText(const sim::ProgramCheckOptions& options,
-                        const sim::ProgramCheckResult& result) {
-  std::string out = absl::StrCat(
-      options.run, ": ", sim::Plural(result.operations, "file operation"), ", ",
-      sim::Plural(result.syncs, "sync"));
+std::string SummaryText(const ProgramCheckOptions& options,
+                        const ProgramCheckResult& result) {
+  std::string out = absl::StrCat(options.run, ": ",
+                                 Plural(result.operations, "file operation"),
+                                 ", ", Plural(result.syncs, "sync"));
   if (result.acknowledgements > 0) {
     absl::StrAppend(&out, ", ",
-                    sim::Plural(result.acknowledgements, "acknowledgement"));
+                    Plural(result.acknowledgements, "acknowledgement"));
   }
-  return absl::StrCat(out, ", ",
-                      sim::Plural(result.coverage.moments, "crash point"),
-                      "\nChecked ", sim::Plural(result.checked, "crash state"),
+  return absl::StrCat(out, ", ", Plural(result.coverage.moments, "crash point"),
+                      "\nChecked ", Plural(result.checked, "crash state"),
                       " for ", Listed(options.profiles), " in ",
-                      sim::DurationText(result.milliseconds * 1'000'000), "\n");
+                      DurationText(result.milliseconds * 1'000'000), "\n");
 }
 
-std::string ClosingText(const Style& style,
-                        const sim::ProgramCheckOptions& options,
-                        const sim::ProgramCheckResult& result) {
+std::string ClosingText(const Style& style, const ProgramCheckOptions& options,
+                        const ProgramCheckResult& result) {
   std::string out = absl::StrCat(
       FurtherText(result), UntestedText(options, result), CoverageText(result));
-  const sim::ProgramVerdict verdict = sim::VerdictOf(result);
+  const ProgramVerdict verdict = VerdictOf(result);
   const auto warn = [&](const std::string& label, const std::string& text) {
     absl::StrAppend(&out, style.Paint(Color::kWarn, label), text, "\n");
   };
   if (!result.left_running.empty()) warn("note: ", result.left_running);
   // A finding is a verdict, whatever else is doubtful.
-  const bool failed = verdict == sim::ProgramVerdict::kFail;
+  const bool failed = verdict == ProgramVerdict::kFail;
   const std::string doubt = failed ? "note: " : "inconclusive: ";
   for (const std::string& what : result.cut_short) warn("cut short: ", what);
   for (const std::string& what : result.unfollowed)
     warn(doubt, "not traced: " + what);
   if (result.flaky > 0) {
     warn(doubt, absl::StrCat("the check is flaky: in ",
-                             sim::Plural(result.flaky, "crash state"),
+                             Plural(result.flaky, "crash state"),
                              " it failed once and then passed"));
   }
   for (const std::string& what : result.doubts) warn(doubt, what);
-  if (verdict != sim::ProgramVerdict::kPass) return out;
+  if (verdict != ProgramVerdict::kPass) return out;
   // The tests of --also (`further_states`) check only a sample.
   const bool all = result.coverage.sampled == 0 && result.further_states == 0;
   return absl::StrCat(
@@ -334,15 +323,14 @@ std::string ClosingText(const Style& style,
           ? "no acknowledged write was lost, and the check"
           : "the check",
       " succeeded in ", all ? "all " : "these ",
-      sim::Plural(result.checked + result.further_states, "crash state"), "\n",
+      Plural(result.checked + result.further_states, "crash state"), "\n",
       options.score ? ScoreText(result) : "");
 }
 
 std::vector<std::pair<std::string, std::string>> FindingLines(
-    const sim::ProgramCheckOptions& options,
-    const sim::ProgramCheckResult& result, std::size_t number,
-    const std::vector<std::string>& folders) {
-  const sim::ProgramFinding& finding = result.findings[number];
+    const ProgramCheckOptions& options, const ProgramCheckResult& result,
+    std::size_t number, const std::vector<std::string>& folders) {
+  const ProgramFinding& finding = result.findings[number];
   std::vector<std::pair<std::string, std::string>> lines;
   if (!finding.when.empty()) {
     lines.emplace_back("when", absl::StrCat("after the ", finding.when));
@@ -381,7 +369,7 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
             : "allowed by POSIX; ext4, XFS and btrfs give stronger guarantees");
   }
   if (number < folders.size()) {
-    const std::string tool = ShellQuoted(sim::ProgramName());
+    const std::string tool = ShellQuoted(ProgramName());
     lines.emplace_back(
         "inspect", absl::StrCat(tool, " crashcheck --open ", folders[number]));
     lines.emplace_back("replay",
@@ -390,9 +378,8 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
   return lines;
 }
 
-std::string ProgramText(const Style& style,
-                        const sim::ProgramCheckOptions& options,
-                        const sim::ProgramCheckResult& result,
+std::string ProgramText(const Style& style, const ProgramCheckOptions& options,
+                        const ProgramCheckResult& result,
                         const std::vector<std::string>& folders) {
   std::string out = SummaryText(options, result);
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
@@ -402,8 +389,8 @@ std::string ProgramText(const Style& style,
                       VerdictLine(style, result));
 }
 
-std::string FindingReadme(const sim::ProgramCheckOptions& options,
-                          const sim::ProgramCheckResult& result,
+std::string FindingReadme(const ProgramCheckOptions& options,
+                          const ProgramCheckResult& result,
                           std::size_t number) {
   std::string out = absl::StrCat(result.findings[number].message, "\n\n");
   for (const auto& [name, text] : FindingLines(options, result, number, {})) {
@@ -415,17 +402,17 @@ std::string FindingReadme(const sim::ProgramCheckOptions& options,
       "acknowledgements,\nand the file verify contains the failing check.\n");
 }
 
-std::string ProgramJson(const sim::ProgramCheckOptions& options,
-                        const sim::ProgramCheckResult& result,
+std::string ProgramJson(const ProgramCheckOptions& options,
+                        const ProgramCheckResult& result,
                         const std::vector<std::string>& folders) {
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-program-check-2");
   json.Field("run", options.run).Field("verify", options.verify);
   json.Field("file_systems", options.profiles);
-  const sim::ProgramVerdict verdict = sim::VerdictOf(result);
+  const ProgramVerdict verdict = VerdictOf(result);
   json.Field("verdict", kVerdictNames[int(verdict)]);
-  json.Field("passed", verdict == sim::ProgramVerdict::kPass);
+  json.Field("passed", verdict == ProgramVerdict::kPass);
   json.Field("doubts", result.doubts).Field("cut_short", result.cut_short);
   json.Field("operations", result.operations).Field("syncs", result.syncs);
   json.Field("acknowledgements", result.acknowledgements);
@@ -444,7 +431,7 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
   WriteRealAndScore(result, &json);
   json.Key("findings").Array();
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
-    const sim::ProgramFinding& finding = result.findings[i];
+    const ProgramFinding& finding = result.findings[i];
     json.Object().Field("message", finding.message);
     if (i < folders.size()) json.Field("folder", folders[i]);
     json.Field("states", finding.states);
@@ -454,7 +441,7 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
     json.Field("lost", finding.lost);
     json.Field("kept", finding.kept);
     json.Key("steps").Array();
-    for (const sim::ProgramStep& step : finding.steps) {
+    for (const ProgramStep& step : finding.steps) {
       json.Object().Field("text", step.text);
       json.Field("lost", step.lost).End();
     }
@@ -479,4 +466,4 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
   return out + "\n";
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -1,4 +1,4 @@
-#include "sim/cli/score/score_text.h"
+#include "sim/campaign/score/score_text.h"
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -6,10 +6,10 @@
 #include "reports/history/json_writer.h"
 #include "reports/render/style.h"
 #include "sim/campaign/score/score_board.h"
-#include "sim/cli/swarm_flags.h"
-#include "sim/cli/terminal.h"
+#include "sim/campaign/sweep/drawn_run.h"
+#include "sim/explain/report/program.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using reports::Color;
@@ -24,37 +24,37 @@ std::string Shown(const std::string& model) {
   return model.empty() ? "any" : model;
 }
 
-std::string Row(const sim::MutantScore& score, const reports::Style& style) {
+std::string Row(const MutantScore& score, const reports::Style& style) {
   const MutantInfo& info = Info(score.mutant);
   const bool detected = score.detected > 0;
   std::string line = absl::StrCat(
       "  ", PadRight(std::string(info.name), kMutantWidth),
       PadRight(std::string(info.source), kSourceWidth),
-      PadRight(Shown(sim::ModelOf(score.mutant)), kModelWidth),
+      PadRight(Shown(ModelOf(score.mutant)), kModelWidth),
       style.Paint(detected ? Color::kGood : Color::kBad,
-                  PadRight(std::string(sim::StageName(score)), kStageWidth)));
+                  PadRight(std::string(StageName(score)), kStageWidth)));
   absl::StrAppendFormat(&line, "%5d %7d %8d   ", score.runs, score.reached,
                         score.infected);
   if (detected) {
     absl::StrAppend(&line, score.check, "  after ",
-                    sim::DurationText(score.simulated_ns), " simulated, seed ",
-                    sim::SeedText(*score.seed));
+                    DurationText(score.simulated_ns), " simulated, seed ",
+                    SeedText(*score.seed));
   }
   return line + "\n";
 }
 
-std::string CleanText(const sim::ScoreBoard& board,
+std::string CleanText(const ScoreBoard& board,
                       const std::vector<std::string>& settings) {
   const auto alarms = board.FalseAlarms();
   std::string text = absl::StrCat("  ", alarms.size(), " of ",
-                                  sim::Plural(board.clean_runs(), "run"),
+                                  Plural(board.clean_runs(), "run"),
                                   " without a mutant failed");
   if (board.clean_inconclusive() > 0) {
     absl::StrAppend(&text, ", ", board.clean_inconclusive(), " inconclusive");
   }
   absl::StrAppend(&text, "\n");
-  for (const sim::RunRecord& alarm : alarms) {
-    const sim::SwarmFlags swarm{.on = true, .feature = board.feature()};
+  for (const RunRecord& alarm : alarms) {
+    const SwarmFlags swarm{.on = true, .feature = board.feature()};
     absl::StrAppend(&text, "    ", alarm.signature.rule, "  ",
                     RunLine("run", swarm, "", alarm.seed,
                             WithModel(settings, alarm.scenario)),
@@ -65,7 +65,7 @@ std::string CleanText(const sim::ScoreBoard& board,
 
 }  // namespace
 
-std::string ScoreText(const sim::ScoreBoard& board,
+std::string ScoreText(const ScoreBoard& board,
                       const std::vector<std::string>& settings,
                       const reports::Style& style) {
   std::string text = absl::StrCat(
@@ -75,7 +75,7 @@ std::string ScoreText(const sim::ScoreBoard& board,
   std::size_t detected = 0;
   std::string missed;
   for (std::size_t i = 0; i < board.mutants().size(); ++i) {
-    const sim::MutantScore score = board.Of(i);
+    const MutantScore score = board.Of(i);
     absl::StrAppend(&text, Row(score, style));
     if (score.detected > 0) {
       ++detected;
@@ -86,41 +86,40 @@ std::string ScoreText(const sim::ScoreBoard& board,
   absl::StrAppend(&text, "\n  ", detected, " of ", board.mutants().size(),
                   " detected");
   if (detected > 0) {
-    const sim::Effort effort = board.EffortOfDetection();
-    absl::StrAppend(&text, ": median ", sim::Plural(effort.runs_median, "run"),
-                    " (", sim::DurationText(effort.simulated_ns_median),
-                    " simulated), p95 ", sim::Plural(effort.runs_p95, "run"),
-                    " (", sim::DurationText(effort.simulated_ns_p95), ")");
+    const Effort effort = board.EffortOfDetection();
+    absl::StrAppend(&text, ": median ", Plural(effort.runs_median, "run"), " (",
+                    DurationText(effort.simulated_ns_median),
+                    " simulated), p95 ", Plural(effort.runs_p95, "run"), " (",
+                    DurationText(effort.simulated_ns_p95), ")");
   }
   absl::StrAppend(&text, "\n", CleanText(board, settings));
   if (!missed.empty()) absl::StrAppend(&text, "  missed:", missed, "\n");
   return text;
 }
 
-std::string ScoreJson(const sim::ScoreBoard& board, bool passed,
-                      bool complete) {
+std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete) {
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-score-1").Field("passed", passed);
   json.Field("complete", complete);
   json.Key("mutants").Array();
   for (std::size_t i = 0; i < board.mutants().size(); ++i) {
-    const sim::MutantScore score = board.Of(i);
+    const MutantScore score = board.Of(i);
     const MutantInfo& info = Info(score.mutant);
     json.Object().Field("mutant", info.name);
     json.Field("source", info.source);
-    json.Field("model", Shown(sim::ModelOf(score.mutant)));
-    json.Field("stage", sim::StageName(score));
+    json.Field("model", Shown(ModelOf(score.mutant)));
+    json.Field("stage", StageName(score));
     json.Field("runs", score.runs);
     json.Field("reached", score.reached);
     json.Field("infected", score.infected);
     if (score.seed) {
       json.Field("check", score.check);
-      json.Field("seed", sim::SeedText(*score.seed));
+      json.Field("seed", SeedText(*score.seed));
     }
     json.Field("simulated_ns", score.simulated_ns).End();
   }
-  const sim::Effort effort = board.EffortOfDetection();
+  const Effort effort = board.EffortOfDetection();
   json.End().Key("effort").Object();
   json.Field("runs_median", effort.runs_median);
   json.Field("runs_p95", effort.runs_p95);
@@ -130,9 +129,9 @@ std::string ScoreJson(const sim::ScoreBoard& board, bool passed,
   json.Field("clean_inconclusive", board.clean_inconclusive());
   json.Field("false_alarms", std::uint64_t{board.FalseAlarms().size()});
   json.Key("false_alarm_runs").Array();
-  for (const sim::RunRecord& alarm : board.FalseAlarms()) {
+  for (const RunRecord& alarm : board.FalseAlarms()) {
     json.Object().Field("model", Shown(alarm.scenario));
-    json.Field("seed", sim::SeedText(alarm.seed));
+    json.Field("seed", SeedText(alarm.seed));
     json.Field("check", alarm.signature.rule).End();
   }
   json.End().End();
@@ -148,4 +147,4 @@ std::vector<std::string> WithModel(std::vector<std::string> settings,
   return settings;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
