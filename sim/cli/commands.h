@@ -61,18 +61,6 @@ struct RunOptionsCli {
   std::string stop_at;  // event number or simulated time
 };
 
-// Every scored mutant must be caught, except those in may_miss.
-struct ScoreOptions {
-  std::vector<std::string> mutants;     // none: all of them
-  std::vector<std::string> may_miss;    // scored, but may stay undetected
-  std::uint64_t runs = 100;             // at most, for each mutant
-  std::optional<std::int64_t> real_ns;  // --for: start no run after this time
-  std::uint64_t first_seed = 1;
-  int workers = 0;                    // 0: one for each core
-  std::vector<std::string> settings;  // for every run
-  std::string feature;                // as in SwarmFlags
-};
-
 struct DoctorOptions {
   bool deep = false;
 };
@@ -173,7 +161,7 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options);
 int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options);
 int SweepScenarios(const CommonOptions& common,
                    const sim::SweepOptions& options);
-int ScoreMutants(const CommonOptions& common, const ScoreOptions& options);
+int ScoreMutants(const CommonOptions& common, const sim::ScoreOptions& options);
 int Crashcheck(const CommonOptions& common, const CrashcheckOptions& options);
 int CrashcheckScenario(const CommonOptions& common,
                        const CrashcheckOptions& options);

@@ -68,7 +68,7 @@ void AddMutantList(CommandLine* line) {
 }
 
 void AddScore(CommandLine* line) {
-  const auto score = std::make_shared<ScoreOptions>();
+  const auto score = std::make_shared<sim::ScoreOptions>();
   CLI::App* app =
       line->Add("score", "Test how many planted bugs the swarm finds",
                 ScoreMutants, score);

@@ -1,6 +1,7 @@
 wringer_library(
   sim_score
   SOURCES
+    score.cc
     score_board.cc
     score_text.cc
   DEPS

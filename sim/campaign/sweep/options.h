@@ -52,6 +52,18 @@ struct SweepOptions {
   std::size_t keep_runs = 20;
 };
 
+// Every scored mutant must be caught, except those in may_miss.
+struct ScoreOptions {
+  std::vector<std::string> mutants;     // none: all of them
+  std::vector<std::string> may_miss;    // scored, but may stay undetected
+  std::uint64_t runs = 100;             // at most, for each mutant
+  std::optional<std::int64_t> real_ns;  // --for: start no run after this time
+  std::uint64_t first_seed = 1;
+  int workers = 0;                    // 0: one for each core
+  std::vector<std::string> settings;  // for every run
+  std::string feature;                // as in SwarmFlags
+};
+
 struct CompareOptions {
   std::string scenario;
   std::vector<std::string> axes;      // --axis KEY=A,B; instead of the [matrix]

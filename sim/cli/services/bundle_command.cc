@@ -4,17 +4,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "engine/base/counted.h"
-#include "engine/base/status_macros.h"
-#include "engine/settings/codecs.h"
 #include "sim/cli/failure_reference.h"
 #include "sim/cli/load.h"
 #include "sim/cli/services.h"
 #include "sim/cli/terminal.h"
-#include "sim/linux/deployment/guest_deployment.h"
 #include "sim/linux/image/bundle.h"
-#include "sim/linux/image/cache.h"
-#include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_file.h"
+#include "sim/systems/programs/bundles.h"
 #include "sim/systems/programs/containers.h"
 #include "sim/triage/capsule.h"
 #include "sim/triage/files.h"
@@ -27,21 +23,6 @@ std::string SizeText(std::uint64_t bytes) {
   if (bytes < 1000) return absl::StrCat(bytes, " B");
   return bytes < 1'000'000 ? absl::StrFormat("%.1f kB", double(bytes) / 1e3)
                            : absl::StrFormat("%.1f MB", double(bytes) / 1e6);
-}
-
-// Runs the capsule. Fails unless the run has the capsule's digest.
-absl::StatusOr<sim::RunResult> RepeatCapsule(const sim::Scenario& capsule,
-                                             bool audit) {
-  WR_ASSIGN_OR_RETURN(const sim::DigestTrail trail,
-                      sim::TrailOf(*capsule.capsule));
-  sim::RunOptions options;
-  options.seed = *capsule.seed;
-  if (audit) sim::HostSystemOf(capsule)->RecordCalls(&options);
-  WR_ASSIGN_OR_RETURN(sim::FinishedRun run, sim::RunOnce(capsule, options));
-  if (sim::FirstDifference(trail, run.result, /*partial=*/false)) {
-    return absl::AbortedError("the run does not match the capsule");
-  }
-  return std::move(run.result);
 }
 
 // The system's programs and libraries are only counted, unless `verbose`.
@@ -82,52 +63,12 @@ std::string ContentsText(const sim::Scenario& capsule,
   return text;
 }
 
-absl::StatusOr<sim::image::BundleContents> Pack(const std::string& path,
-                                                sim::Scenario* capsule,
-                                                const sim::RunResult& result) {
-  sim::HostSystemOf(*capsule)->NoteHost(result, capsule);
-  sim::ImageStore store;
-  std::vector<sim::image::Image> images;
-  for (const sim::GuestSpec& group : sim::Programs(*capsule).guests) {
-    if (group.image.empty()) continue;
-    WR_ASSIGN_OR_RETURN(const sim::image::Image* const image,
-                        store.Get(*capsule, group));
-    images.push_back(*image);
-  }
-  sim::Scenario packed = *capsule;
-  packed.own.As<sim::ProgramsSpec>().bundle = {sim::ProjectDirectory(*capsule),
-                                               ""};
-  return sim::image::WriteBundle(
-      path, sim::DumpScenario(packed),
-      result.own.As<sim::GuestRunResult>().audit.host_use(), images);
-}
-
-// Returns the capsule of a bundle, set up to use the unpacked files.
-absl::StatusOr<sim::Scenario> Unpack(const std::string& path) {
-  WR_ASSIGN_OR_RETURN(
-      const std::string directory,
-      sim::image::UnpackBundle(path, sim::image::DefaultCacheDirectory()));
-  WR_ASSIGN_OR_RETURN(const std::string text,
-                      sim::ReadWholeFile(directory + "/capsule.toml"));
-  sim::ParseOptions options;
-  options.settings = {"bundle.directory=" + settings::Quoted(directory)};
-  sim::ParseResult parsed = sim::ParseScenario(text, "capsule.toml", options);
-  if (!parsed.scenario || !parsed.scenario->capsule || !parsed.scenario->seed) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("this version cannot read its capsule",
-                     parsed.diagnostics.empty()
-                         ? ""
-                         : ": " + parsed.diagnostics.front().message));
-  }
-  return *std::move(parsed.scenario);
-}
-
 }  // namespace
 
 std::optional<std::string> OpenBundle(const CommonOptions&,
                                       const std::string& path) {
   if (!sim::image::IsBundle(path)) return path;
-  const absl::StatusOr<sim::Scenario> capsule = Unpack(path);
+  const absl::StatusOr<sim::Scenario> capsule = sim::UnpackFailure(path);
   absl::Status status = capsule.status();
   if (status.ok()) {
     // Beside the bundle's files, because any of those may be a link.
@@ -167,7 +108,7 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
           : options.output;
   if (!CanWriteTo(path, "-o")) return sim::kUsage;
   const absl::StatusOr<sim::RunResult> result =
-      RepeatCapsule(*capsule, /*audit=*/true);
+      sim::RepeatCapsule(*capsule, /*audit=*/true);
   if (!result.ok()) {
     PrintError(absl::StrCat("the finding does not replay here: ",
                             result.status().message()),
@@ -176,7 +117,7 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
     return absl::IsAborted(result.status()) ? sim::kNotDeterministic
                                             : sim::kUsage;
   }
-  const auto contents = Pack(path, &*capsule, *result);
+  const auto contents = sim::PackFailure(path, &*capsule, *result);
   std::error_code error;
   if (!contents.ok()) {
     if (std::filesystem::is_regular_file(path, error))
@@ -191,9 +132,9 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
                    ContentsText(*capsule, *contents, common.verbose > 0),
                    "Check the list and the capsule's variables for secrets "
                    "before you share it.\n"));
-  const absl::StatusOr<sim::Scenario> unpacked = Unpack(path);
+  const absl::StatusOr<sim::Scenario> unpacked = sim::UnpackFailure(path);
   const absl::Status same =
-      unpacked.ok() ? RepeatCapsule(*unpacked, /*audit=*/false).status()
+      unpacked.ok() ? sim::RepeatCapsule(*unpacked, /*audit=*/false).status()
                     : unpacked.status();
   if (!same.ok()) {
     PrintError(

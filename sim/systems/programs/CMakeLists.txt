@@ -40,3 +40,9 @@ wringer_library(
   SOURCES compose/compose.cc
   DEPS engine_base absl::statusor
   PRIVATE_DEPS reports_history sim_programs absl::strings absl::time)
+
+wringer_library(
+  sim_programs_bundles
+  SOURCES bundles.cc
+  DEPS sim_programs
+  PRIVATE_DEPS sim_triage absl::strings)

@@ -1,0 +1,141 @@
+#include "sim/campaign/score/score.h"
+
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "sim/campaign/score/score_text.h"
+#include "sim/campaign/sweep/drawn_run.h"
+#include "sim/campaign/sweep/host.h"
+#include "sim/triage/signature.h"
+
+namespace wringer::sim {
+namespace {
+
+// Decodes the worker's result. A worker that died, for example on a failed
+// assertion in the engine, counts as a failed run.
+RunRecord RecordOf(const JobResult& result) {
+  if (result.fate == JobFate::kAnswered) {
+    auto record = DecodeRecord(result.output);
+    if (record.ok()) return std::move(*record);
+  }
+  RunRecord record;
+  record.verdict = RunVerdict::kFailed;
+  record.signature = SignatureOf(result);
+  return record;
+}
+
+}  // namespace
+
+Score::Score(const ScoreOptions* options, std::vector<Mutant> mutants)
+    : options_(*options), board_(std::move(mutants), options->feature) {
+  std::set<std::string> models;
+  for (const Mutant mutant : board_.mutants()) models.insert(ModelOf(mutant));
+  for (const std::string& model : models)
+    jobs_.push_back({model, std::nullopt});
+  for (std::size_t m = 0; m < board_.mutants().size(); ++m)
+    jobs_.push_back({ModelOf(board_.mutants()[m]), m});
+}
+
+void Score::Run(const std::function<bool()>& tick) {
+  began_ns_ = HostNanos();
+  WorkerPoolOptions pool_options;
+  pool_options.workers = options_.workers > 0 ? options_.workers : Cores();
+  pool_options.job_real_ns = 60 * kSecond;
+  WorkerPool pool(pool_options,
+                  [this](std::uint64_t job) { return Work(job); });
+  do {
+    pool.Run([this] { return Next(); },
+             [this](const JobResult& result) { Done(result); }, tick);
+    stopped_ = !tick();
+  } while (!again_.empty() && !stopped_);
+}
+
+Score::Job Score::JobOf(std::uint64_t number) const {
+  Job job = jobs_[number % jobs_.size()];
+  job.seed = options_.first_seed + number / jobs_.size();
+  return job;
+}
+
+std::optional<std::uint64_t> Score::Next() {
+  if (!again_.empty()) return again_.extract(again_.begin()).value();
+  for (; !AllGiven(); ++next_) {
+    const Job job = JobOf(next_);
+    if (job.mutant && board_.Detected(*job.mutant)) continue;
+    if (options_.real_ns && HostNanos() - began_ns_ >= *options_.real_ns) break;
+    return next_++;
+  }
+  return std::nullopt;
+}
+
+std::string Score::Work(std::uint64_t number) {
+  const Job job = JobOf(number);
+  SwarmFlags flags;
+  flags.on = true;
+  flags.feature = options_.feature;
+  const std::vector<std::string> settings =
+      WithModel(options_.settings, job.model);
+  ParseResult drawn = LoadSwarm("", settings);
+  if (drawn.ok()) drawn = ScenarioOfSeed(flags, *drawn.scenario, job.seed);
+  if (!drawn.ok())
+    return EncodeRecord(RecordOfNoRun(drawn.diagnostics[0].message));
+  Scenario& scenario = *drawn.scenario;
+  scenario.mutants.clear();
+  if (job.mutant) scenario.mutants = {board_.mutants()[*job.mutant]};
+  const std::string replay = RunLine("run", flags, "", job.seed, settings);
+  return EncodeRecord(RunAndJudge(
+      {scenario, job.seed, replay, /*marks_over_all=*/true, &stacks_}));
+}
+
+void Score::Done(const JobResult& result) {
+  const Job job = JobOf(result.job);
+  if (KilledFromOutside(result)) {
+    if (killed_.insert(result.job).second) {
+      again_.insert(result.job);
+    } else {
+      lost_.push_back(job.seed);
+    }
+    return;
+  }
+  ++runs_;
+  last_seed_ = job.seed;
+  if (job.mutant) {
+    board_.Add(*job.mutant, job.seed, RecordOf(result));
+  } else {
+    board_.AddClean(job.model, job.seed, RecordOf(result));
+  }
+}
+
+ScoreVerdict Score::Conclude(const std::vector<Mutant>& may_miss) const {
+  bool all = true;
+  for (std::size_t i = 0; i < board_.mutants().size(); ++i) {
+    const bool required = !absl::c_linear_search(may_miss, board_.mutants()[i]);
+    all &= !required || board_.Detected(i);
+  }
+  if (stopped_) {
+    return {kInterrupted, "INTERRUPTED", "the results are incomplete"};
+  }
+  // False alarms fail the score, because a check that also fails without a
+  // mutant would seem to detect every mutant.
+  const bool calm = board_.FalseAlarms().empty();
+  if (calm && !lost_.empty()) {
+    return {kToolFailed, "FAIL",
+            "a run's worker was killed twice (out of memory?)"};
+  }
+  if (calm && all && board_.clean_inconclusive() == board_.clean_runs()) {
+    return {kInconclusive, "INCONCLUSIVE",
+            "no run without a mutant tested anything"};
+  }
+  if (calm && all) return {};
+  if (calm && !complete()) {
+    return {kInconclusive, "INCONCLUSIVE",
+            "the time ran out; the results are incomplete"};
+  }
+  std::string why = all ? "" : "required mutants were not detected";
+  if (!calm) {
+    absl::StrAppend(&why, all ? "" : "; ", "false alarms without a mutant");
+  }
+  return {kSelfTestFailed, "FAIL", std::move(why)};
+}
+
+}  // namespace wringer::sim
