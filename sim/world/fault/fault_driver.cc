@@ -508,6 +508,10 @@ const Ledger& FaultDriver::Audit() {
       entry.effect.missed = true;
       if (entry.effect.masked.empty())
         entry.effect.masked = "no node has that role";
+    } else if (const auto& role = faults_[i].resolved.vacant) {
+      entry.effect.missed = true;
+      entry.effect.masked =
+          absl::StrCat("no node had the role \"", NameOf(*role), "\"");
     }
   }
   return ledger_;

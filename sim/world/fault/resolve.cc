@@ -1,6 +1,7 @@
 #include "sim/world/fault/resolve.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -66,6 +67,7 @@ class Resolver {
         continue;
       }
       const Nodes some = Eligible(NodesOf(target));
+      if (some.empty() && IsOneNode(target)) vacant_ = target.role;
       nodes.insert(nodes.end(), some.begin(), some.end());
     }
     Normalise(&nodes);
@@ -99,7 +101,16 @@ class Resolver {
     }
   }
 
+  std::optional<Role> vacant() const { return vacant_; }
+
  private:
+  static bool IsOneNode(const Target& target) {
+    using enum Role;
+    return std::ranges::count(
+               std::array{kLeader, kOldLeader, kFollower, kAny, kConfigLeader},
+               target, &Target::Of) > 0;
+  }
+
   Nodes Eligible(Nodes nodes) const {
     std::erase_if(nodes, [this](NodeId node) {
       return spares_drivers_ && cluster_.IsDriver(node);
@@ -178,6 +189,7 @@ class Resolver {
   Nodes undrawn_;   // so that each "any" of a fault gets a different node
   Nodes reserved_;  // ascending
   Nodes named_;
+  std::optional<Role> vacant_;
   std::vector<std::vector<Target>*> waiting_;
 };
 
@@ -370,6 +382,7 @@ ResolvedFault Resolve(const FaultSpec& fault, const FaultTarget& cluster,
   resolver.ResolveList(&left);
   resolver.ResolveList(&right);
   resolver.ResolveOthers();
+  result.vacant = resolver.vacant();
   if (left.size() == 1) pinned.link.between[0] = left[0];
   if (right.size() == 1) pinned.link.between[1] = right[0];
 

@@ -28,6 +28,8 @@ struct ResolvedFault {
   std::vector<NodeId> nodes;    // all nodes it names, ascending, unique
   std::vector<LinkEnds> links;  // affected links, ascending, unique
   std::string target;           // "n1", "n1 | n2 n3", "n1 n2 -> n3"
+  // A role that stands for one node, and that no node had.
+  std::optional<Role> vacant{};
 };
 
 // Random targets (`any`, `minority`) are drawn with `key`. The role
