@@ -65,7 +65,11 @@ void CutToLength(Scenario* s) {
 class Draft {
  public:
   Draft(const FixedKeys& fixed, std::uint64_t seed, const SwarmOptions& options)
-      : fixed_(fixed), base_(fixed.base()), seed_(seed), options_(options) {
+      : fixed_(fixed),
+        base_(fixed.base()),
+        seed_(seed),
+        options_(options),
+        feature_was_chosen_(options.feature != nullptr) {
     if (fixed.Has("replication.model")) {
       options_.model = Kv(base_).replication.model;
     }
@@ -88,7 +92,10 @@ class Draft {
     }
     KeepFixedKeys();
     Fit(swarm::FitLoad);
+    const std::size_t planned = s_.faults.timeline.size();
     CutToLength(&s_);
+    if (NeedsItsFaults() && s_.faults.timeline.size() < planned)
+      Conflict("run.length");
     Reconcile();
     return {std::move(s_), std::move(conflict_)};
   }
@@ -111,8 +118,13 @@ class Draft {
     fixed_.Restore(&s_);
   }
 
+  bool NeedsItsFaults() const {
+    return feature_was_chosen_ && !fixed_.empty() &&
+           options_.feature->stage_faults != nullptr;
+  }
+
   // A feature needs the design that it sets, and its situation needs three
-  // nodes.
+  // nodes. One that the user has chosen also needs its workload and its faults.
   void CheckFeature() {
     if (fixed_.empty()) return;
     const Feature& feature = *options_.feature;
@@ -121,11 +133,13 @@ class Draft {
         fixed_.Has("cluster.nodes")) {
       Conflict("cluster.nodes");
     }
+    if (NeedsItsFaults() && base_.faults.random) Conflict("faults.random");
     Scenario wanted = s_;
     feature.set_options(seed_, &wanted);
     for (const std::string& path : fixed_.Restore(&wanted)) {
       const System& system = SystemOf(s_);
-      if (!system.IsEnvironment(path) && !system.IsUnused(s_, path)) {
+      if ((feature_was_chosen_ || !system.IsEnvironment(path)) &&
+          !system.IsUnused(s_, path)) {
         Conflict(path);
       }
     }
@@ -162,6 +176,7 @@ class Draft {
   const Scenario& base_;
   const std::uint64_t seed_;
   SwarmOptions options_;
+  const bool feature_was_chosen_;  // by the user
   Scenario s_ = base_;
   swarm::FaultOrigins origins_;
   std::string conflict_;
