@@ -209,8 +209,11 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
       return "the load ended during an outage, so its length is unknown; raise "
              "run.length";
     case Unmeasured::kClientsBlocked:
-      return "the clients waited for writes, and tried too few reads; lower "
-             "workload.timeout";
+      return absl::StrCat(
+          rule == Rule::kExpectReadOutage
+              ? "the clients waited for writes, and tried too few reads"
+              : "the clients waited for reads, and tried too few writes",
+          "; lower workload.timeout");
     case Unmeasured::kNoWindow:
       if (of_share && !expect.availability.window)
         return "no request was made outside faults";

@@ -65,6 +65,7 @@ wringer_library(
     file/settings.cc
   HEADERS
     file/checks.h
+    file/roles.h
     file/read_file.h
     file/scenario_folder.h
   DEPS

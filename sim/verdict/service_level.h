@@ -29,7 +29,7 @@ enum class Unmeasured : std::uint8_t {
   kNoLongTime,     // no judged time is longer than lag.catch_up
   kNothingWritten,
   kOutageGoesOn,    // the load ended during an outage
-  kClientsBlocked,  // no read was tried, because the clients waited for writes
+  kClientsBlocked,  // the clients waited for the other kind of call
   kInterrupted,  // a replica catches up in time only because faults divide it
 };
 

@@ -213,10 +213,11 @@ Nanos LongestSilence(const std::vector<StreamCall>& calls,
   return longest;
 }
 
-std::vector<reports::Interval> WriteOutagesOf(const Streams& streams) {
+std::vector<reports::Interval> OutagesOfKind(const Streams& streams,
+                                             bool reads) {
   std::vector<reports::Interval> outages;
   for (const reports::ServedStream& stream : streams.all()) {
-    if (!stream.reads)
+    if (stream.reads == reads)
       absl::c_copy(stream.service.outages(), std::back_inserter(outages));
   }
   return outages;
@@ -234,7 +235,8 @@ std::vector<reports::Interval> JoinedOutages(
     if (call.ok) answers.push_back(call.time.to_ns);
   }
   absl::c_sort(answers);
-  const std::vector<reports::Interval> writes = WriteOutagesOf(streams);
+  const std::vector<reports::Interval> writes =
+      OutagesOfKind(streams, /*reads=*/false);
   const auto goes_on = [&](Nanos from, Nanos to) {
     return absl::c_lower_bound(answers, from) ==
                absl::c_upper_bound(answers, to) &&
@@ -256,13 +258,12 @@ std::vector<reports::Interval> JoinedOutages(
 }  // namespace
 
 std::optional<LongestOutage> LongestOutageOf(const RunResult& result,
-                                             const Streams& streams,
-                                             bool reads) {
-  const auto write_outages =
-      reads ? WriteOutagesOf(streams) : std::vector<reports::Interval>();
+                                             const Streams& streams, bool reads,
+                                             Nanos from) {
+  const auto other_outages = OutagesOfKind(streams, !reads);
   std::optional<LongestOutage> longest;
-  const auto consider = [&longest](const reports::Interval& time,
-                                   std::size_t stream) {
+  const auto consider = [&](reports::Interval time, std::size_t stream) {
+    time.from_ns = std::max(time.from_ns, from);
     if (time.length() < longest->time.length()) return;
     longest->time = time;
     longest->stream = stream;
@@ -273,12 +274,12 @@ std::optional<LongestOutage> LongestOutageOf(const RunResult& result,
     if (!longest) longest.emplace();
     consider(stream.service.longest_wait(), i);
     longest->goes_on |= OutageUntil(stream.service, streams.end()).has_value();
-    if (write_outages.empty()) continue;
     for (const auto& outage : JoinedOutages(result, streams, stream))
       consider(outage, i);
+    if (other_outages.empty()) continue;
     longest->blocked = std::max(
         longest->blocked,
-        LongestSilence(CallsOf(result, streams, stream), write_outages));
+        LongestSilence(CallsOf(result, streams, stream), other_outages));
   }
   if (!longest || result.liveness.clients_stopped <= streams.end())
     return longest;

@@ -88,15 +88,16 @@ struct LongestOutage {
   std::size_t stream = 0;  // in Streams::all()
   // The load ended during an outage, so a longer one is possible.
   bool goes_on = false;
-  // For reads: the longest time without one while the clients were waiting for
-  // writes. Whether reads were available then is unknown.
+  // The longest time without a successful call of this kind while clients were
+  // waiting for the other kind. Whether it was available then is unknown.
   Nanos blocked = 0;
 };
 // The one definition for limits, reports and comparisons. `streams` measures
-// the load. Nullopt if the load has no such calls.
+// the load, and time before `from` is left out. Nullopt if the load has no such
+// calls.
 std::optional<LongestOutage> LongestOutageOf(const RunResult& result,
-                                             const Streams& streams,
-                                             bool reads);
+                                             const Streams& streams, bool reads,
+                                             Nanos from = 0);
 
 // The outage that lasts until `at`, cut off at that time.
 std::optional<reports::Interval> OutageUntil(const reports::Service& service,

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "sim/harness/system/system.h"
+#include "sim/scenario/file/roles.h"
 #include "sim/triage/files.h"
 
 namespace wringer::sim {
@@ -192,6 +193,25 @@ absl::Status CheckValues(const std::vector<Axis>& axes,
   return absl::OkStatus();
 }
 
+// A design that a required step cannot hit would win by default.
+absl::Status CheckSteps(const DesignMatrix& matrix) {
+  for (const DesignCell& cell : matrix.cells) {
+    if (HasRoles(cell.scenario)) continue;
+    for (FaultSpec step : cell.scenario.faults.timeline) {
+      bool needs_leader = false;
+      ForEachTarget(&step, [&needs_leader](const Target& target) {
+        needs_leader |= NeedsLeader(target);
+      });
+      if (!needs_leader || step.optional) continue;
+      return absl::InvalidArgumentError(absl::StrCat(
+          "step \"", step.id, "\" cannot happen in ",
+          NameOfCell(matrix.axes, cell.labels),
+          ", which has no leader or followers: target a node or \"any\""));
+    }
+  }
+  return absl::OkStatus();
+}
+
 // Returns the first cell that has all `wanted` values. Other axes may have any
 // value.
 absl::StatusOr<std::size_t> FindBaseline(
@@ -245,6 +265,7 @@ absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
   WR_ASSIGN_OR_RETURN(const std::vector<Axis> axes, AxesOf(options, base));
   DesignMatrix matrix = MatrixMaker(options, axes).Make();
   WR_RETURN_IF_ERROR(CheckValues(axes, matrix, base));
+  WR_RETURN_IF_ERROR(CheckSteps(matrix));
   if (matrix.cells.empty()) {
     return absl::InvalidArgumentError(
         absl::StrCat("none of these designs can run: ", matrix.left_out[0]));

@@ -266,31 +266,14 @@ bool BlocksReads(const RunResult& result, const reports::Interval& outage) {
   return has_reads && longest_gap > outage.length() / 2;
 }
 
-// The longest wait of `service`, without the part before `from_ns`.
-reports::Interval LongestWaitAfter(const reports::Service& service,
-                                   Nanos from_ns) {
-  reports::Interval longest{from_ns, from_ns};
-  const auto consider = [&](reports::Interval wait) {
-    wait.from_ns = std::max(wait.from_ns, from_ns);
-    if (wait.length() > longest.length()) longest = wait;
-  };
-  consider(service.longest_wait());
-  absl::c_for_each(service.outages(), consider);
-  return longest;
-}
-
 // Measures availability after start-up. With several groups, takes the worst
 // value.
-void MeasureStreams(const Streams& streams, const RunResult& result,
-                    Nanos timeout, ComparedRun* run) {
-  const Nanos steady_from =
-      reports::SteadyState(result.history, {0, streams.end()}).from_ns;
+void MeasureAvailability(const Streams& streams, Nanos steady_from,
+                         ComparedRun* run) {
   for (const reports::ServedStream& stream : streams.all()) {
     const reports::Service& service = stream.service;
     std::int64_t& served = run->values[std::size_t(
         stream.reads ? Measure::kCanRead : Measure::kCanWrite)];
-    std::int64_t& outage = run->values[std::size_t(
-        stream.reads ? Measure::kReadOutage : Measure::kWriteOutage)];
     reports::Interval asked = service.asked();
     if (steady_from < asked.to_ns) {
       asked.from_ns = std::max(asked.from_ns, steady_from);
@@ -298,34 +281,31 @@ void MeasureStreams(const Streams& streams, const RunResult& result,
     const std::int64_t share =
         service.Available(asked).value_or(service.TimeServed(asked));
     served = served == kNoValue ? share : std::min(served, share);
-    run->ends_in_outage |= !stream.reads && OutageUntil(service, streams.end());
-    const reports::Interval wait = LongestWaitAfter(service, steady_from);
-    if (wait.length() <= outage) continue;
-    outage = wait.length();
-    if (!stream.reads) {
-      run->client_decides = ClientDecides(result, wait, timeout);
-      run->reads_blocked = BlocksReads(result, wait);
-    }
   }
 }
 
-// A permanent fault may cause an outage that ends after the load. Its whole
-// length counts.
 void MeasureOutages(const Scenario& scenario, const RunResult& result,
                     ComparedRun* run) {
-  const Nanos timeout = scenario.workload.timeout;
-  MeasureStreams(Streams(result), result, timeout, run);
-  if (result.liveness.healed <= result.load_ended) return;
-  ComparedRun whole;
-  whole.values.fill(kNoValue);
-  MeasureStreams(Streams(result, result.liveness.healed), result, timeout,
-                 &whole);
-  for (const Measure outage : {Measure::kWriteOutage, Measure::kReadOutage}) {
-    run->values[std::size_t(outage)] = whole.values[std::size_t(outage)];
-  }
-  run->client_decides = whole.client_decides;
-  run->reads_blocked = whole.reads_blocked;
-  run->ends_in_outage = whole.ends_in_outage;
+  const Streams streams(result);
+  const Nanos steady_from =
+      reports::SteadyState(result.history, {0, streams.end()}).from_ns;
+  MeasureAvailability(streams, steady_from, run);
+  if (const auto reads =
+          LongestOutageOf(result, streams, /*reads=*/true, steady_from))
+    run->values[std::size_t(Measure::kReadOutage)] = reads->time.length();
+  const auto writes =
+      LongestOutageOf(result, streams, /*reads=*/false, steady_from);
+  if (!writes) return;
+  run->values[std::size_t(Measure::kWriteOutage)] = writes->time.length();
+  run->client_decides =
+      ClientDecides(result, writes->time, scenario.workload.timeout);
+  run->reads_blocked = BlocksReads(result, writes->time);
+  // Clients go on for a while if the load ends during an outage.
+  const Streams seen(result,
+                     std::max(result.load_ended, result.liveness.healed));
+  for (const reports::ServedStream& stream : seen.all())
+    run->ends_in_outage |=
+        !stream.reads && OutageUntil(stream.service, seen.end());
 }
 
 }  // namespace

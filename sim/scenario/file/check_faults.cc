@@ -7,6 +7,7 @@
 #include "engine/settings/units.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/file/checks.h"
+#include "sim/scenario/file/roles.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/random_kinds.h"
 #include "sim/scenario/system_schema.h"
@@ -71,12 +72,6 @@ void CheckIdIsNoRepetition(const Scenario& s, const std::string& id,
 bool NamesClients(const Target& target) {
   return (target.kind == Target::Kind::kNode && IsClient(target.node)) ||
          target == Target::Of(Role::kClients);
-}
-
-// The nodes of a black box may say that they lead.
-bool HasRoles(const Scenario& s) {
-  const SystemTraits traits = TraitsOf(s);
-  return traits.has_leader || !traits.transparent;
 }
 
 void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
@@ -145,12 +140,6 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
                          "specify a cluster node, or omit `node`");
     }
   }
-}
-
-bool NeedsLeader(const Target& target) {
-  return target.kind == Target::Kind::kRole &&
-         (target.role == Role::kLeader || target.role == Role::kOldLeader ||
-          target.role == Role::kFollowers || target.role == Role::kFollower);
 }
 
 bool IsOneNode(const Target& target) {

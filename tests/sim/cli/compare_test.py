@@ -85,6 +85,12 @@ workload.pace = "closed 20ms"
         self.assertIn("the designs cannot be ranked", self.answer([never], *self.ACK))
         self.assertIn("Not tested: a crash", self.answer([never.replace("do =", "optional = true, do =")], *self.ACK))
 
+    def test_a_step_that_a_design_cannot_have_is_an_error(self):
+        done, _ = compare("scenarios/first.toml", "--axis", "replication.model=raft,quorum",
+                          "--set", 'faults.timeline=[{ at = "1s", do = "crash", node = "leader" }]')
+        self.assertEqual(done.returncode, 2, done.stdout)
+        self.assertIn("cannot happen in quorum", done.stderr)
+
     def test_a_crash_of_a_node_that_is_down_was_not_tried(self):
         faults = ('faults.timeline = [{ at = "400ms", do = "power-loss", node = "n3", for = "1s" }, '
                   '{ at = "500ms", do = "crash", node = "n3", for = "100ms" }]')
