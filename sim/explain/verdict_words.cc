@@ -17,6 +17,7 @@
 #include "sim/explain/remarks.h"
 #include "sim/explain/service_level_words.h"
 #include "sim/scenario/rules/guarantees.h"
+#include "sim/verdict/expectations.h"
 #include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
@@ -80,6 +81,9 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
     case Rule::kBugsAreReached:
       return Undecided("planted", UnreachedText(*result.Get<Mutant>()));
     default:
+      if (const auto* const key = UntestedGuarantee(run.scenario, run.verdict))
+        return Undecided(absl::StrCat("expect.", key->key),
+                         ReasonOf(run, *key));
       return Undecided("checks",
                        absl::c_any_of(run.result.invariants,
                                       [](const Invariant& one) {

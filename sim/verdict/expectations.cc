@@ -112,4 +112,17 @@ std::vector<ExpectationResult> ResultsOfExpectations(const Scenario& scenario,
   return results;
 }
 
+const ExpectationResult* UntestedGuarantee(const Scenario& scenario,
+                                           const Verdict& verdict) {
+  const std::vector<Slice> stated = StatedKeys(scenario.expect);
+  for (const ExpectationResult& one : verdict.expectations) {
+    if (one.status == ExpectationResult::kUnjudged && one.decided_by &&
+        one.decided_by->status == RuleStatus::kUntested &&
+        ClassOfExpectation(one.key) == ExpectationClass::kGuarantee &&
+        absl::c_linear_search(stated, one.key))
+      return &one;
+  }
+  return nullptr;
+}
+
 }  // namespace wringer::sim

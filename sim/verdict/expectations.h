@@ -15,6 +15,11 @@ namespace wringer::sim {
 std::vector<ExpectationResult> ResultsOfExpectations(const Scenario& scenario,
                                                      const Verdict& verdict);
 
+// The first guarantee of [expect] that differs from its default, and that
+// nothing in the run could have broken. Null if there is none.
+const ExpectationResult* UntestedGuarantee(const Scenario& scenario,
+                                           const Verdict& verdict);
+
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_VERDICT_EXPECTATIONS_H_

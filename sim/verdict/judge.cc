@@ -47,12 +47,12 @@ class Judgement {
           absl::c_linear_search(verdict_.without_data, result.rule);
       (untested ? verdict_.untested : verdict_.inconclusive) = true;
     }
-    if (whole) JudgeEvidence();
     if (expect_.violation) {
       verdict_.expected = *expect_.violation;
       verdict_.expected_seen = verdict_.Shows(verdict_.expected);
     }
     verdict_.expectations = ResultsOfExpectations(scenario_, verdict_);
+    if (whole) JudgeEvidence();
     return std::move(verdict_);
   }
 
@@ -138,10 +138,14 @@ class Judgement {
     }
   }
 
-  // A run proves nothing if no checker and no limit had anything to check.
+  // A run proves nothing if a guarantee of [expect] was not tested, or if no
+  // checker and no limit had anything to check.
   void JudgeEvidence() {
     if (!verdict_.violations.empty() || verdict_.inconclusive) return;
-    if (expect_.violation || expect_.converges) return;
+    if (expect_.violation) return;
+    if (!verdict_.untested && UntestedGuarantee(scenario_, verdict_) != nullptr)
+      return Untested(Rule::kHasEvidence);
+    if (expect_.converges) return;
     const auto had_evidence = [](const CheckResult& check) {
       return check.status == CheckStatus::kHolds ||
              check.status == CheckStatus::kViolated;

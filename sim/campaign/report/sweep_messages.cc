@@ -54,12 +54,14 @@ void AddOutcomeNotes(const SweepOutcome& o, const PlannedScenario& planned,
   const auto ran = o.tally->scenarios.find(planned.path);
   if (planned.as_written.empty() || ran == o.tally->scenarios.end()) return;
   const ExpectSpec& expect = planned.scenario.expect;
-  const bool passed = ran->second.failed + ran->second.known +
-                              ran->second.inconclusive + ran->second.untested ==
-                          0 &&
-                      absl::c_none_of(o.steps, [&](const StepCoverage& step) {
-                        return step.file == planned.path;
-                      });
+  // A run also passes if the scenario permits it to miss a limit.
+  const bool held = !expect.violation && expect.also.empty() &&
+                    ran->second.failed + ran->second.known +
+                            ran->second.inconclusive + ran->second.untested ==
+                        0 &&
+                    absl::c_none_of(o.steps, [&](const StepCoverage& step) {
+                      return step.file == planned.path;
+                    });
   const std::string prefix = FilePrefix(o, planned.file());
   std::vector<std::string> limits;
   for (const Slice key : StatedKeys(expect)) {
@@ -70,7 +72,7 @@ void AddOutcomeNotes(const SweepOutcome& o, const PlannedScenario& planned,
   }
   if (!limits.empty()) {
     notes->push_back(absl::StrCat(prefix, absl::StrJoin(limits, ", "),
-                                  passed ? " held as written;" : ":",
+                                  held ? " held as written;" : ":",
                                   " not judged under generated faults"));
   }
   if (expect.violation) {

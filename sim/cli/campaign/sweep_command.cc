@@ -250,8 +250,16 @@ class SweepCommand {
         parts > 0 ? Counted(parts, "part")
                   : Counted(sweep_->workers(), "worker"),
         "\n");
-    if (options_.swarm.on && files.size() == 1)
+    const auto with_random = absl::c_count_if(files, [](const auto* file) {
+      return file->scenario.faults.random.has_value();
+    });
+    if (options_.swarm.on && files.size() == 1) {
       absl::StrAppend(&text, "  ", sim::FuzzedText(files[0]->scenario), "\n");
+    } else if (options_.swarm.on && with_random > 0) {
+      absl::StrAppend(&text, "  no faults are added to the ",
+                      Counted(std::size_t(with_random), "scenario"),
+                      " with [faults.random]\n");
+    }
     if (campaign_->resumed() > 0) {
       absl::StrAppend(&text, "  resuming after ",
                       sim::Plural(campaign_->resumed(), "completed run"),

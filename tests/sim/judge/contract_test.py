@@ -3,7 +3,7 @@
     contract_test.py PROGRAM SYSTEM
 
 PROGRAM is `wringer`, or for the system "library" a program that uses the library. The keys
-come from the program's own schema, so a new key is covered without a new test.
+come from the program's own dumps and schema, so a new key is covered without a new test.
 """
 import json
 import os
@@ -165,6 +165,12 @@ class WrittenKeys(ContractTest):
         self.assertNotIn("7ms", latencies)
         self.assertEqual(self.call("fuzz", {"fuzz.vary": ["netwrok"]}).returncode, 2)
 
+    @unittest.skipIf(SYSTEM != "kv", "only the database has features")
+    def test_a_feature_that_written_keys_rule_out_is_an_error(self):
+        for feature, keys in ("expiry", {"workload.mix": {"get": 1, "put": 1}}), ("long-fault", {"faults.random.crash.weight": 1}):
+            self.assertIsNone(self.dump(keys, 1, "--feature", feature), feature)
+        self.assertIsNotNone(self.dump({}, 1, "--feature", "expiry"))
+
     @unittest.skipIf(not HAS_GUESTS, "it has features, or no such flag")
     def test_a_feature_of_another_system_is_an_error(self):
         self.assertIsNone(self.dump({}, 1, "--feature", "long-fault"))
@@ -246,6 +252,14 @@ class Expectations(ContractTest):
                 "faults.timeline": [split], "expect.read_outage": "200ms"}
         self.assertEqual([self.run_json(keys | {"workload.pace": pace})[0] for pace in ("open 200/s", "closed 10ms")], [0, 4])
 
+    @unittest.skipIf(SYSTEM != "kv", "it needs reads that wait for every backup")
+    def test_writes_do_not_pass_while_all_clients_wait_for_reads(self):
+        cut = {"at": "1s", "do": "partition", "from": "n1", "to": "n3", "for": "1500ms"}
+        keys = {"replication.model": "primary_backup", "replication.primary_backup": {"ack": "semi-sync", "failover": "none"},
+                "workload.levels.read": "strong", "workload.timeout": "5s", "faults.timeline": [cut], "expect.write_outage": "100ms"}
+        self.assertIn(self.run_json(keys)[0], (1, 4))
+        self.assertEqual(self.run_json(keys | {"workload.pace": "open 200/s"})[0], 0)
+
     @unittest.skipIf(SYSTEM == "maelstrom", "its workloads have their own limits")
     def test_an_outage_that_the_run_cuts_short_does_not_pass(self):
         timeline = [{"at": "2500ms", "do": "pause", "node": "all", "for": "1min"}]
@@ -282,9 +296,25 @@ class Expectations(ContractTest):
     def test_fuzzing_judges_limits_on_random_faults_with_every_seed(self):
         keys = LIGHT_LOAD | {"faults.random.pause": {"weight": 1, "for": "1s"}, "faults.random.gap": "500ms", "expect.latency.max": "500ms"}
         codes = [self.run_json(keys, seed=seed)[0] for seed in range(1, 13)]
-        lucky = {"seed": codes.index(0) + 1} if 0 in codes else {}
-        self.assertIn(1, codes)
+        self.assertGreaterEqual(set(codes), {0, 1})
+        lucky = {"seed": codes.index(0) + 1}
         self.assertEqual(self.call("fuzz", keys | lucky, "--seeds", 12).returncode, 1)
+
+    @unittest.skipIf(SYSTEM != "library", "the rule does not depend on the system")
+    def test_a_guarantee_that_no_run_tests_does_not_pass(self):
+        keys = LIGHT_LOAD | {"expect.serves": "with-majority", "run.settle": "1min", "faults.timeline": [PAUSE]}
+        done = self.call("run", keys, "--seed", 1)
+        self.assertEqual(done.returncode, 4, done.stdout + done.stderr)
+        self.assertIn("expect.serves", done.stdout.splitlines()[-1])
+
+    @unittest.skipIf(SYSTEM != "kv", "the rule does not depend on the system")
+    def test_generated_runs_permit_the_expected_violation(self):
+        keys = LIGHT_LOAD | {"faults.timeline": [PAUSE | {"node": "all"}, UNREACHABLE], "expect.write_outage": "100ms",
+                             "expect.violation": "expectation/write-outage"}
+        done = self.call("fuzz", keys, "--seeds", 2)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("is expected as written, and permitted under generated faults", done.stdout)
+        self.assertNotIn("held as written", done.stdout)
 
     @unittest.skipIf(SYSTEM != "kv", "other clients do not retry")
     def test_a_short_timeout_does_not_hide_slow_calls(self):
@@ -305,7 +335,17 @@ class Steps(ContractTest):
             done = self.call(command, keys, *flags)
             self.assertEqual(done.returncode, 4, done.stdout)
             self.assertIn('step "never"', done.stdout)
-        self.assertIn('step "never" happened in 0 of 3 runs', self.call("fuzz", keys, "--seeds", 2).stdout)
+        done = self.call("fuzz", keys, "--seeds", 2, "--reruns", 0)
+        self.assertIn('step "never" happened in 0 of 3 runs', done.stdout)
+        # The store of the programs does not survive a torn write.
+        self.assertIn(done.returncode, (1, 4) if SYSTEM == "programs" else (4,), done.stdout)
+
+    @unittest.skipIf(SYSTEM != "kv", "it needs roles")
+    def test_a_step_is_missed_if_one_of_its_roles_has_no_node(self):
+        down = {"at": "900ms", "do": "crash", "node": "follower", "for": "600ms"}
+        for roles, code in (["leader", "follower"], 0), (["follower", "follower"], 4):
+            timeline = [down, step_of("crash") | {"node": roles}]
+            self.assertEqual(self.run_json(LIGHT_LOAD | {"faults.timeline": timeline})[0], code, roles)
 
     def test_a_step_without_a_target_is_missed(self):
         down = {"at": "900ms", "do": "crash", "node": "n2", "for": "600ms"}
