@@ -171,6 +171,8 @@ void Conclude(const OneRun& run, const RunResult& result, Verdict* verdict,
   PutFirst(record->signature, verdict);
   record->summary =
       BriefReportOf({run.scenario, result, *verdict, "", ""}).headline;
+  if (run.finding != nullptr && verdict->failing() != nullptr)
+    *run.finding = SummaryOf(judged, *verdict->failing());
   for (const Violation& violation : verdict->violations) {
     if (!violation.waived)
       record->severity =

@@ -34,6 +34,9 @@ struct OneRun {
   // programs. See RunsOnHost::MeasureCoverage.
   OwnPart* coverage = nullptr;
   std::span<const KnownFailure> known{};
+  // If set, receives what the check of a failed run has found, for callers that
+  // show no report.
+  std::string* finding = nullptr;
 };
 
 // The record of a run that could not start. It is no failure of the system.

@@ -4,6 +4,8 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <map>
+#include <set>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/functional/function_ref.h"
@@ -29,11 +31,12 @@ void PrintSeed(int signal) {
 }
 
 // Empty if the run passes.
-std::string FailureText(const sim::RunRecord& record) {
+std::string FailureText(const sim::RunRecord& record,
+                        const std::string& finding) {
   if (record.verdict == sim::RunVerdict::kPassed) return "";
   return absl::StrCat(
       record.signature.rule.empty() ? "inconclusive" : record.signature.rule,
-      ": ", record.summary);
+      ": ", finding.empty() ? record.summary : finding);
 }
 
 enum class Runs : std::uint8_t {
@@ -43,9 +46,9 @@ enum class Runs : std::uint8_t {
 };
 
 // Returns the first failure in the runs of `base`, or in runs generated from
-// it.
+// it. `happened` collects the ids of the steps that have happened in any run.
 std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
-                           Runs runs) {
+                           Runs runs, std::set<std::string>* happened) {
   const char* const asked = std::getenv("WRINGER_SEED");
   const auto only = asked == nullptr ? std::nullopt : sim::ParseSeed(asked);
   const bool pinned =
@@ -57,7 +60,7 @@ std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
   fiber::StackReserve stacks;
   std::string untested = "no seed was run";
   std::map<std::string, std::uint64_t> checks;
-  std::map<std::string, std::uint64_t> missed;  // runs, by the id of the step
+  std::map<std::string, std::string> missed;  // why, by the id of the step
   for (std::uint64_t i = 1; i <= (only ? 1 : seeds); ++i) {
     const std::uint64_t seed =
         pinned ? base.seed.value_or(1) : only.value_or(i);
@@ -66,8 +69,13 @@ std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
                                        ? sim::GenerateRun(base, seed)
                                        : sim::ParseResult{base, {}};
     if (!drawn.ok()) return settings::Render(drawn.diagnostics);
-    const sim::OneRun run{*drawn.scenario, seed, again, /*marks_over_all=*/true,
-                          &stacks};
+    std::string finding;
+    const sim::OneRun run{.scenario = *drawn.scenario,
+                          .seed = seed,
+                          .replay = again,
+                          .marks_over_all = true,
+                          .stacks = &stacks,
+                          .finding = &finding};
     const sim::RunRecord record = sim::RunAndJudge(run);
     const bool replays = i == 1 || i == seeds;
     if (replays && sim::RunAndJudge(run).digest != record.digest) {
@@ -76,17 +84,19 @@ std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
           ": two runs differ, so the code is not deterministic. "
           "Use Node's clock and random numbers, and no globals");
     }
-    const std::string failure = FailureText(record);
+    const std::string failure = FailureText(record, finding);
     if (!failure.empty()) {
       return absl::StrCat("seed ", seed, ": ", failure, "; ", again);
     }
+    happened->insert(record.steps.begin(), record.steps.end());
+    missed.insert(record.missed_steps.begin(), record.missed_steps.end());
     if (runs == Runs::kBeforeFuzzing && !sim::HasLimitsToJudge(base)) return "";
-    for (const auto& [id, why] : record.missed_steps) {
-      if (++missed[id] < (only ? 1 : seeds)) continue;
-      return absl::StrCat("step \"", id, "\" did not happen in any run: ", why);
-    }
     if (!untested.empty()) untested = record.untested;
     for (const auto& [check, tested] : record.checks) checks[check] += tested;
+  }
+  for (const auto& [id, why] : missed) {
+    if (!happened->contains(id))
+      return absl::StrCat("step \"", id, "\" did not happen in any run: ", why);
   }
   if (!untested.empty()) return "nothing was tested: " + untested;
   if (runs == Runs::kBeforeFuzzing) return "";
@@ -136,20 +146,22 @@ Simulation& Simulation::StoreClients(std::uint32_t count, Connect connect) {
 std::string Simulation::FirstFailure(std::uint64_t seeds,
                                      Slice scenario) const {
   return WithScenario(parts_, scenario, [seeds](const sim::Scenario& base) {
+    std::set<std::string> happened;
     if (sim::NeedsRunAsWritten(base)) {
       const std::string failure =
           FirstFailureOf(base, sim::NeedsEverySeedAsWritten(base) ? seeds : 1,
-                         Runs::kBeforeFuzzing);
+                         Runs::kBeforeFuzzing, &happened);
       if (!failure.empty()) return "as written, " + failure;
     }
-    return FirstFailureOf(base, seeds, Runs::kGenerated);
+    return FirstFailureOf(base, seeds, Runs::kGenerated, &happened);
   });
 }
 
 std::string Simulation::FirstFailureAsWritten(std::uint64_t seeds,
                                               Slice scenario) const {
   return WithScenario(parts_, scenario, [seeds](const sim::Scenario& base) {
-    return FirstFailureOf(base, seeds, Runs::kAsWritten);
+    std::set<std::string> happened;
+    return FirstFailureOf(base, seeds, Runs::kAsWritten, &happened);
   });
 }
 

@@ -35,7 +35,7 @@ class Tutorial(unittest.TestCase):
 
     def find_and_follow(self, program, violation, words):
         said = self.call(1, program, "fuzz", "--seeds", "1..40", "--junit", "junit.xml")
-        self.assertIn(violation, said)
+        self.assertIn("✗ " + violation.removeprefix("safety/"), said)
         capsule = glob.glob(self.folder + "/results/latest/findings/*/capsule.toml")[0]
         self.assertTrue(os.path.exists(os.path.join(os.path.dirname(capsule), "report.html")))
         with open(self.folder + "/junit.xml", encoding="utf-8") as file:
