@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "sim/harness/black_box/black_box.h"
 #include "sim/scenario/system_schema.h"
 #include "sim/verdict/safety_rules.h"
 #include "sim/world/machine/world_setup.h"
@@ -38,7 +39,8 @@ std::vector<PrintedLine> OutputSinceLastStart(const RunResult& result) {
   std::vector<PrintedLine> lines;
   for (const LogEntry& entry : result.log.entries()) {
     if (entry.first_at < since) usual.insert(entry.pattern);
-    if (IsClient(entry.node)) continue;
+    if (IsClient(entry.node) || entry.text.starts_with(kOwnLinePrefix))
+      continue;
     if (!starts.contains(entry.node))
       starts[entry.node] = LastStart(result, entry.node);
     if (entry.last_at < starts[entry.node]) continue;

@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "reports/history/utf8.h"
+#include "sim/harness/black_box/black_box.h"
 #include "sim/harness/invariant.h"
 #include "sim/harness/logs/log_summary.h"
 #include "sim/harness/system/runs_on_host.h"
@@ -62,6 +63,7 @@ void FillLogExcerpt(const RunResult& result, Nanos until,
   std::map<Slice, std::uint64_t> counts;
   std::vector<const LogEntry*> lines;
   for (const LogEntry& entry : result.log.entries()) {
+    if (entry.text.starts_with(kOwnLinePrefix)) continue;
     counts[entry.pattern] += entry.count;
     if (entry.first_at >= since && entry.first_at <= result.load_began + until)
       lines.push_back(&entry);

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/describe.h"
 #include "sim/harness/system/system.h"
@@ -209,8 +208,7 @@ void BlackBox::Trace(NodeId node, Slice word, Slice detail) {
 
 void BlackBox::Log(NodeId node, Slice text) {
   Trace(node, kLogWord, text);
-  if (!absl::StartsWith(text, kOwnLinePrefix))
-    testbed_.result.log.Add(node, world().now(), text);
+  testbed_.result.log.Add(node, world().now(), text);
   if (testbed_.driver != nullptr)
     testbed_.driver->OnText(FaultTrigger::Kind::kLog, text, node);
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "sim/harness/black_box/black_box.h"
 
 namespace wringer::sim {
 namespace {
@@ -85,7 +86,8 @@ std::vector<std::string> LogSummary::PatternsSince(NodeId node,
                                                    Nanos since) const {
   std::vector<std::string> patterns;
   for (const LogEntry& entry : entries_) {
-    if (entry.node == node && entry.last_at >= since)
+    if (entry.node == node && entry.last_at >= since &&
+        !entry.text.starts_with(kOwnLinePrefix))
       patterns.push_back(entry.pattern);
   }
   return patterns;

@@ -83,7 +83,7 @@ class Triggers(Scenarios):
     def test_a_crash_comes_before_the_syscall(self):
         output = self.run_with(1, f'{{ {BETWEEN}, do = "crash", node = "same", for = "10ms" }}')
         self.assertIn("the next syscall was renameat2 sum.tmp", output)
-        self.assertIn("FAIL safety/always: assertion failed: the files match", output)
+        self.assertIn('FAIL safety/always: The cluster violated its invariant "the files match"', output)
         self.run_with(0, '{ when = { call = "renameat2", file = "data.*" }, do = "crash", node = "same", for = "10ms" }')
 
     def test_the_thread_waits_until_the_fault_has_fired(self):
@@ -191,7 +191,7 @@ class Swarm(Scenarios):
         scenario = self.scenario()
         self.assertIn('call = "read", file = "sum"', "".join(self.drawn(scenario, seed) for seed in range(1, 25)))
         done = test_util.wringer("sweep", scenario, "--swarm", "--out", self.results, "--seeds", "1..2")
-        self.assertRegex(done.stdout, r" \d of \d\d fault injection sites covered +not covered: ")
+        self.assertRegex(done.stdout, r" \d of \d\d fault injection sites covered; not covered: ")
 
     def test_a_fixed_device_moves_no_fault(self):
         for seed in range(1, 5):
@@ -320,7 +320,7 @@ class SetupCache(Scenarios):
         self.assertEqual(int(json.loads(records.splitlines()[2])["digest"], 16), int(json.loads(alone)["digest"], 16))
 
     def test_a_wiped_node_is_set_up_again(self):
-        self.assertIn("✓ the disk is complete", self.call(0, "run", self.file(fault="wipe"), "--seed", "1"))
+        self.assertIn("held the disk is complete", self.call(0, "run", self.file(fault="wipe"), "--seed", "1"))
 
     def test_a_failing_setup_is_reported(self):
         self.assertIn("`setup` exited with code 3", self.call(1, "run", self.file(more="exit 3"), "--no-keep"))
