@@ -92,6 +92,7 @@ class SettingSearch {
       : whole_(AsVariant(WithPlannedFaults(run.scenario, run.result.seed))),
         writes_(WriteCostOf(run.result).writes),
         operations_(run.result.metrics.operations.ok),
+        ledger_(run.result.ledger),
         prober_(prober),
         causes_(causes) {}
 
@@ -163,9 +164,12 @@ class SettingSearch {
       return trial.passes && (!all_checks || trial.all_checks_hold);
     };
     Trial trial = Try(whole_, settings);
-    // A change that keeps a needed fault from firing has not met it.
-    const auto fired = [&trial](const CausingFault& fault) {
-      return trial.fired.contains(fault.id);
+    // A change that keeps a needed fault from having its effect has not met it.
+    const auto fired = [&](const CausingFault& fault) {
+      const auto again = trial.fired.find(fault.id);
+      return again != trial.fired.end() &&
+             (again->second.effective ||
+              ledger_.Find(fault.id)->verdict() != FaultVerdict::kEffective);
     };
     if (!passes(trial) || !absl::c_all_of(causes_->faults, fired)) return {};
     Prevention prevention{.change = {}, .price = trial.price};
@@ -231,6 +235,7 @@ class SettingSearch {
   const std::uint64_t writes_;  // of the original run
   const std::uint64_t operations_;
   std::uint64_t other_seeds_ = 0;
+  const Ledger& ledger_;
   Prober* const prober_;
   Causes* const causes_;
 };
@@ -267,7 +272,6 @@ Nanos LeastOutage(const JudgedRun& run) {
 Causes FindCauses(const JudgedRun& run, SettingTrials settings,
                   TrialRunner* reruns) {
   constexpr std::uint64_t kOtherSeeds = 2;
-  const std::uint64_t runs_before = reruns->runs();
   Causes causes;
   MarkNeededFaults(run, reruns, &causes);
   causes.bug = IsBug(run);
@@ -275,7 +279,7 @@ Causes FindCauses(const JudgedRun& run, SettingTrials settings,
     SettingSearch(run, reruns, &causes)
         .Search(settings == SettingTrials::kAll ? kOtherSeeds : 0);
   }
-  causes.runs = reruns->runs() - runs_before;
+  causes.runs = reruns->runs();  // the runs of shrinking are experiments too
   return causes;
 }
 

@@ -27,6 +27,26 @@ bool HasDataToCheck(const Verdict& verdict) {
          });
 }
 
+// See TargetFailure::badness. 0 for other violations.
+std::int64_t BadnessOf(const JudgedRun& run, const Violation& violation) {
+  const ServiceLevel& level = run.verdict.service_level;
+  switch (violation.rule) {
+    case Rule::kExpectAvailability:
+      return 1'000'000 - std::int64_t{level.window.available};
+    case Rule::kExpectLatency:
+      return level.missed.value_or(0);
+    case Rule::kExpectThroughput:
+      return std::int64_t(*run.scenario.expect.throughput.min -
+                          level.throughput.per_second);
+    case Rule::kExpectWriteOutage:
+    case Rule::kExpectReadOutage:
+    case Rule::kExpectLag:
+      return violation.time.length();
+    default:
+      return 0;
+  }
+}
+
 // Without load and data, the run would be inconclusive once the bug is fixed. A
 // stuck cluster shows violations that do not come from the bug.
 bool CanReplace(const JudgedRun& run, const Violation& found,
@@ -103,12 +123,15 @@ TargetFailure TargetFailureOf(const JudgedRun& run) {
                       SignatureOf(Judge(run.scenario, run.result)) == signature,
           .stuck = run.verdict.Shows(Info(Rule::kSettles).id),
           .has_load = CountLoad(run.result).asked() > 0,
-          .has_data = HasDataToCheck(run.verdict)};
+          .has_data = HasDataToCheck(run.verdict),
+          .badness = BadnessOf(run, principal)};
 }
 
 Trial TrialOf(const JudgedRun& run, const TargetFailure& target) {
   const Verdict& verdict = run.verdict;
-  const Violation* const found = FindMatch(target.signature, verdict);
+  const Violation* found = FindMatch(target.signature, verdict);
+  if (found != nullptr && 2 * BadnessOf(run, *found) < target.badness)
+    found = nullptr;
   // The limits of [expect] were chosen for the original design.
   const auto fails = [](const Violation& violation) {
     return !violation.waived &&

@@ -59,6 +59,10 @@ struct TargetFailure {
   bool stuck = false;     // the run also has liveness/stuck
   bool has_load = false;  // a client made a call during the load
   bool has_data = false;  // a checker had data, and so had each one of [expect]
+  // How bad the measurement of a missed limit was, in its own unit. A rerun
+  // shows the failure only if it is at least half as bad, because a limit that
+  // is just missed has other causes.
+  std::int64_t badness = 0;
 
   // True if the failure is about progress, and so depends on run.settle.
   bool liveness() const { return signature.rule.starts_with("liveness/"); }

@@ -63,6 +63,20 @@ class Causes(test_util.InScratch):
                 line for line in file
                 if not (row := re.match(r'\s*\{ id = "([^"]+)"', line)) or row[1] in ids))
 
+    def test_a_limit_is_not_blamed_on_a_fault_that_just_misses_it(self):
+        pauses = ", ".join(f'{{ id = "{name}", at = "{at}", do = "pause", node = "n1", for = "{length}" }}'
+                           for name, at, length in (("short", "300ms", "100ms"), ("long", "1s", "700ms")))
+        scenario = self.write("s.toml", f"""name = "pauses"
+seed = 1
+run.length = "2s"
+cluster.nodes = 1
+replication.model = "single"
+workload = {{ clients = 2, pace = "closed 10ms" }}
+faults.timeline = [{pauses}]
+expect.availability.min = "99%"
+""")
+        self.assertEqual(explain(scenario)["needed_faults"], ["long"])
+
     def test_only_the_needed_fault_is_a_step_of_the_story(self):
         page = page_of(self.unsynced)[1]
         data = data_of(page)

@@ -1,5 +1,9 @@
 #include "sim/triage/trial.h"
 
+#include <pthread.h>
+
+#include <csignal>
+#include <cstdlib>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -60,8 +64,9 @@ class TrialRunnerTest : public testing::TestWithParam<int> {
       one.name = "short";
       one.seed = i;
       one.run.length = 200 * kMillisecond;
+      if (i < 3) continue;
       one.expect.throughput.window = one.run.length / 2;
-      if (i >= 3) one.expect.throughput.min = 1'000'000;
+      one.expect.throughput.min = 1'000'000;
     }
   }
   static bool Shows(const Trial& trial) { return trial.shows; }
@@ -101,6 +106,21 @@ TEST_P(TrialRunnerTest, AnInvalidScenarioShowsNothingAndIsFree) {
   proposals_[3].cluster.nodes = 0;
   EXPECT_EQ(runner_.FirstAccepted(proposals_, Shows), 4u);
   EXPECT_EQ(runner_.runs(), 4u);
+}
+
+TEST_P(TrialRunnerTest, ACrashOfTheWorkerIsAResult) {
+  static bool workers_crash = false;
+  ::pthread_atfork(nullptr, nullptr, [] {
+    if (workers_crash) std::abort();
+  });
+  const Signature crash{.rule = "engine/crash",
+                        .signal = std::to_string(SIGABRT)};
+  TrialRunner of_crash(Scenario(), {crash}, {.workers = GetParam()});
+  EXPECT_FALSE(of_crash.Look(proposals_[0])->same);
+  workers_crash = true;
+  EXPECT_TRUE(of_crash.Look(proposals_[1])->same);
+  EXPECT_FALSE(runner_.Look(proposals_[3])->same);
+  workers_crash = false;
 }
 
 TEST_P(TrialRunnerTest, StopsWhenItIsTold) {
