@@ -237,6 +237,20 @@ absl::StatusOr<SavedFinding> ReplaceFinding(const FinishedRun& shrunk,
   return WriteReports(shrunk, capsule, &causes, place);
 }
 
+absl::StatusOr<Scenario> CapsuleOfScenario(const std::string& path,
+                                           const Scenario& scenario) {
+  if (!scenario.seed)
+    return absl::FailedPreconditionError(path + " has no seed");
+  WR_ASSIGN_OR_RETURN(const FinishedRun run, RunOnce(scenario, *scenario.seed));
+  if (run.verdict.principal() == nullptr)
+    return absl::FailedPreconditionError(path + " has no violation");
+  CapsuleSpec about;
+  about.build = BuildLine();
+  about.summary =
+      BriefReportOf({run.scenario, run.result, run.verdict, path, ""}).headline;
+  return MakeCapsule(run.judged(), std::move(about));
+}
+
 absl::Status SaveWithoutRerun(const Scenario& scenario, std::uint64_t seed,
                               const Signature& signature,
                               const std::string& summary,

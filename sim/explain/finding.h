@@ -57,6 +57,12 @@ absl::StatusOr<SavedFinding> ReplaceFinding(const FinishedRun& shrunk,
                                             TrialRunner* reruns);
 ShrunkFrom ShrunkFromOf(const RunResult& original, bool complete);
 
+// Runs a scenario that has a seed, such as a kept failure, and returns the
+// capsule of that run. Returns kFailedPrecondition if it has no seed or no
+// violation.
+absl::StatusOr<Scenario> CapsuleOfScenario(const std::string& path,
+                                           const Scenario& scenario);
+
 // Saves only capsule.toml, without a digest: for a run that has killed its
 // worker, or if there is no time for more.
 absl::Status SaveWithoutRerun(const Scenario& scenario, std::uint64_t seed,

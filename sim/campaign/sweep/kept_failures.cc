@@ -112,6 +112,22 @@ std::string KeptText(Scenario kept, std::vector<std::string> scenarios,
                       DumpDifferences(kept));
 }
 
+// Two scenarios in one directory may have failures with the same name.
+std::string KeptPathOf(const Signature& signature,
+                       const std::string& scenario_path) {
+  const std::string stem =
+      absl::StrCat(KeptDirectoryOf(scenario_path), "/", FailureName(signature));
+  const std::string path = stem + ".toml";
+  const ParseResult other = Load(path, {});
+  const bool is_taken =
+      other.ok() && IsKept(path, *other.scenario) &&
+      !KeptFailure{path, *other.scenario}.BelongsTo(scenario_path);
+  return is_taken
+             ? absl::StrCat(stem, "-", fs::path(scenario_path).stem().string(),
+                            ".toml")
+             : path;
+}
+
 }  // namespace
 
 bool KeptFailure::BelongsTo(const std::string& scenario_path) const {
@@ -183,8 +199,7 @@ absl::StatusOr<std::vector<std::string>> KeepFailure(
   // The names of the scenarios, by the file that is kept for them.
   std::map<std::string, std::vector<std::string>> files;
   for (const std::string& path : saved.scenarios) {
-    const std::string own = absl::StrCat(
-        KeptDirectoryOf(path), "/", FailureName(*saved.signature), ".toml");
+    const std::string own = KeptPathOf(*saved.signature, path);
     std::error_code error;
     if (request.output.empty() && path != kSwarmPath &&
         !fs::exists(path, error)) {

@@ -16,6 +16,7 @@
 #include "sim/campaign/sweep/generated_run.h"
 #include "sim/campaign/sweep/host.h"
 #include "sim/campaign/sweep/kept_failures.h"
+#include "sim/explain/finding.h"
 #include "sim/explain/report/program.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
@@ -55,6 +56,13 @@ class Planner {
     const bool is_directory = std::filesystem::is_directory(place, error);
     WR_ASSIGN_OR_RETURN(const auto entries, ListScenarios(place));
     for (const ScenarioEntry& entry : entries) {
+      // The results of earlier sweeps may be below this directory.
+      const std::filesystem::path file(entry.path);
+      if (is_directory &&
+          (file.filename() == kCapsuleFile ||
+           file.filename() == kOriginalFile) &&
+          !std::filesystem::equivalent(file.parent_path(), place, error))
+        continue;
       const auto known =
           std::ranges::find(scenarios_, entry.path, &PlannedScenario::path);
       if (known == scenarios_.end()) {

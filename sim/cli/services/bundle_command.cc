@@ -8,6 +8,7 @@
 #include "sim/cli/load.h"
 #include "sim/cli/services.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/finding.h"
 #include "sim/linux/image/bundle.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/systems/programs/bundles.h"
@@ -94,13 +95,17 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
   if (!file) return sim::kUsage;
   std::optional<sim::Scenario> capsule = LoadOrPrintError(common, *file, {});
   if (!capsule) return sim::kUsage;
-  if (!capsule->capsule || !capsule->seed) {
-    return PrintError(absl::StrCat("\"", *file, "\" is not a capsule"),
-                      "specify a finding, such as results/latest");
-  }
   if (capsule->system != "programs") {
     return PrintError("only findings with system = \"programs\" can be bundled",
                       absl::StrCat("send ", *file, " itself"));
+  }
+  if (!capsule->capsule || !capsule->seed) {
+    absl::StatusOr<sim::Scenario> made =
+        sim::CapsuleOfScenario(*file, *capsule);
+    if (!made.ok())
+      return PrintError(made.status().message(),
+                        "specify a failure, such as results/latest");
+    capsule = *std::move(made);
   }
   const std::string path =
       options.output.empty()

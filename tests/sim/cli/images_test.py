@@ -244,6 +244,11 @@ class Elsewhere(WithImages):
         os.remove((root / "bin/sh").resolve())
         self.assertIn("/bin/sh", self.call(2, "replay", "b.tar.zst"))
 
+    def test_a_kept_failure_can_be_bundled(self):
+        self.fail_in_project()
+        self.call(0, "keep", self.latest(), "-o", "kept.toml", cwd=self.path("ci"))
+        self.assertIn("Verified", self.call(0, "bundle", "kept.toml", cwd=self.path("ci")))
+
     def test_images_are_recorded_and_bundled(self):
         self.write("db.conf", "false")
         self.run_text(1, guests("db", image=self.image(), mounts=["db.conf:/etc/db.conf"], setup="ls /etc > /data/list",
@@ -258,7 +263,7 @@ class Elsewhere(WithImages):
         self.assertIn("truncated", self.call(2, "replay", "cut"))
 
     def test_only_findings_of_programs_are_bundled(self):
-        self.assertIn("is not a capsule", self.call(2, "bundle", self.tiny))
+        self.assertIn("has no seed", self.call(2, "bundle", self.tiny))
         self.call(1, "run", os.path.join(test_util.SOURCE, "scenarios/first.toml"), "--seed", "1", *test_util.MUTANT, "--reruns", "0", "--out", self.results)
         self.assertIn("itself", self.call(2, "bundle", self.latest()))
 

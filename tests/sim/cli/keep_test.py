@@ -56,6 +56,15 @@ class Regressions(Project):
         self.edit(kept, r"^mutants.*", "")
         self.assertEqual(self.summary(0, "s.toml", "--seeds", "1..2")["runs"], 3)
 
+    def test_two_scenarios_keep_failures_with_the_same_name(self):
+        for name in "a", "b":
+            self.write(name + ".toml", BROKEN)
+            self.summary(1, name + ".toml", "--seeds", "1")
+            kept = self.keep("--known")
+        self.assertTrue(kept.endswith("-b.toml"), kept)
+        # The saved failures under results/ are no scenarios of this directory.
+        self.summary(0, ".", "--seeds", "1")
+
     def test_a_passing_run_is_not_kept(self):
         self.assertIn("nothing to keep", self.call(2, "keep", "tiny.toml", "--seed", "1"))
 
