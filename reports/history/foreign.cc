@@ -72,7 +72,8 @@ bool ParseForeignModel(Slice text, ForeignModel* out) {
   return false;
 }
 
-std::string ForeignOpText(const ForeignHistory& history, const ForeignOp& op) {
+std::string ForeignCallText(const ForeignHistory& history,
+                            const ForeignOp& op) {
   std::string text =
       absl::StrCat("process ", Shown(history.processes.Text(op.process)), ": ");
   const bool by_key = op.kind != ForeignKind::kTxn &&
@@ -81,8 +82,12 @@ std::string ForeignOpText(const ForeignHistory& history, const ForeignOp& op) {
   if (by_key) {
     absl::StrAppend(&text, "key ", Shown(history.keys.Text(op.key)), ": ");
   }
-  absl::StrAppend(&text, ForeignActionText(history, op), " (line ",
-                  op.call_line);
+  return text + ForeignActionText(history, op);
+}
+
+std::string ForeignOpText(const ForeignHistory& history, const ForeignOp& op) {
+  std::string text =
+      absl::StrCat(ForeignCallText(history, op), " (line ", op.call_line);
   if (op.ret_line != 0) {
     absl::StrAppend(&text, ", response at line ", op.ret_line);
   }

@@ -128,7 +128,9 @@ bool ParseForeignModel(Slice text, ForeignModel* out);
 // "cas 0 -> 3". Safe to print.
 std::string ForeignActionText(const ForeignHistory& history,
                               const ForeignOp& op);
-// "process 3: cas 0 -> 3 (line 12, answered line 15)". Safe to print.
+// "process 3: cas 0 -> 3". Safe to print.
+std::string ForeignCallText(const ForeignHistory& history, const ForeignOp& op);
+// "process 3: cas 0 -> 3 (line 12, response at line 15)". Safe to print.
 std::string ForeignOpText(const ForeignHistory& history, const ForeignOp& op);
 
 }  // namespace wringer::reports

@@ -183,8 +183,7 @@ std::string ForeignTimelineText(const ForeignHistory& history,
   std::vector<Stretch> lanes;
   for (const OpIndex i : finding.ops) {
     const ForeignOp& op = history.ops[i];
-    const std::string text = ForeignOpText(history, op);
-    lanes.push_back({text.substr(0, text.rfind(" (line")), op.call_line,
+    lanes.push_back({ForeignCallText(history, op), op.call_line,
                      op.unknown ? kOpenEnd : op.ret_line, '-'});
   }
   const Lines lines = LinesOf(history, finding);

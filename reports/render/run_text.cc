@@ -96,9 +96,12 @@ std::string VerboseFigures(const RunReport& run, const RunTextOptions& options,
         faults.masked > 0 ? absl::StrCat(", ", faults.masked, " masked") : "",
         "\n");
   }
-  absl::StrAppend(&out, ShardsText(run), MembersText(run), "  design    ",
-                  run.design_class, "; under these faults it may violate ",
-                  run.may_violate, "\n");
+  absl::StrAppend(&out, ShardsText(run), MembersText(run));
+  if (!run.design_class.empty()) {
+    absl::StrAppend(&out, "  design    ", run.design_class,
+                    "; under these faults it may violate ", run.may_violate,
+                    "\n");
+  }
   if (run.judged < run.with_guarantee) {
     absl::StrAppend(&out, "  checked   ", CountText(run.judged), " of ",
                     CountText(run.with_guarantee), " responses; ",
@@ -218,6 +221,12 @@ class ShortChecks {
     }
     for (const VerdictLine& line : AllLines(run)) Add(line);
     for (const CheckResult& check : run.results.checks) {
+      if (check.id == "linearizable" && check.holds() && check.left_out > 0) {
+        const std::string label = LineOfCheck(check).label();
+        absl::c_replace(held_, label,
+                        absl::StrCat(label, " apart from ",
+                                     Counted(check.left_out, "weak read")));
+      }
       if (check.id == "lost-acks" && check.holds() &&
           check.verified < check.coverage) {
         not_checked_.push_back(
@@ -252,8 +261,10 @@ class ShortChecks {
 
   void Add(const VerdictLine& line) {
     const bool violated = line.sign == LineSign::kViolated;
-    const std::string text = CheckLine(line.sign, line.label(), line.text,
-                                       violated ? "" : line.word, style_);
+    const std::string text = CheckLine(
+        line.sign, line.label(), line.text,
+        run_.verdict == ReportVerdict::kFail || violated ? "" : line.word,
+        style_);
     if (line.kind == VerdictLine::kDetail) return;
     if (line.kind == VerdictLine::kNotChecked) {
       AddOnce(line.name, &not_checked_);

@@ -364,20 +364,11 @@ std::string UntestedText(const JudgedRun& run, Rule rule) {
       " recovery time of ", ShortDuration(facts.recovery_time));
 }
 
-// `failure` is one line, followed by the indented last lines of some nodes.
-std::string StartFailureText(Slice failure) {
-  const std::vector<Slice> lines = absl::StrSplit(failure, '\n');
-  Slice output;
-  for (const Slice line : lines) {
-    if (absl::StartsWith(line, "    ")) {
-      output = absl::StripAsciiWhitespace(line);
-    } else if (!output.empty()) {
-      break;
-    }
-  }
+// The other lines of the error quote the nodes' output, which the report has.
+std::string StartFailureText(Slice error) {
   return absl::StrCat(
       "the system fails to start after a fault during its first start: ",
-      lines.front(), output.empty() ? "" : " ", output);
+      error.substr(0, error.find('\n')));
 }
 
 reports::CheckLabels LivenessLabels(Rule rule) {
@@ -403,7 +394,8 @@ reports::CheckLabels LivenessLabels(Rule rule) {
     case Rule::kRecoversInTime:
       return {"recovery time", "recovers in time", "slow recovery"};
     case Rule::kAvailable:
-      return {"outage duration", "serves whenever it must", "unavailable"};
+      return {"required availability", "serves whenever it must",
+              "unavailable"};
     case Rule::kDetector:
       return {"failure detection", "failure detectors agree",
               "healthy node suspected"};

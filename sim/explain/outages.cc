@@ -241,12 +241,22 @@ std::optional<Interval> UnservedTimeOf(const RunResult& result,
 std::string OutageFacts(const JudgedRun& run, const Interval& time) {
   std::vector<std::string> sentences;
   if (const Errors errors(run, time); errors.any()) {
-    sentences.push_back(absl::StrCat(
-        "In this period, calls did not succeed: ", errors.ListText(), "."));
+    sentences.push_back(
+        absl::StrCat("From ", reports::ShortDuration(time.from_ns), " to ",
+                     reports::ShortDuration(time.to_ns),
+                     ", calls did not succeed: ", errors.ListText(), "."));
   }
-  for (const bool reads : {true, false}) {
-    const settings::InputError why = NeededNodes(run.scenario, reads);
-    if (why.ok() || !LacksOneReplica(run.result.ledger, time)) continue;
+  const Streams streams(
+      run.result,
+      std::max(run.result.load_ended, run.result.liveness.clients_stopped));
+  const auto lacked_replica = [&](const Interval& outage) {
+    return outage.from_ns < time.to_ns && time.from_ns < outage.to_ns &&
+           LacksOneReplica(run.result.ledger, outage);
+  };
+  for (const reports::ServedStream& stream : streams.all()) {
+    const settings::InputError why = NeededNodes(run.scenario, stream.reads);
+    if (why.ok() || absl::c_none_of(stream.service.outages(), lacked_replica))
+      continue;
     const std::string sentence =
         absl::StrCat("By design, ", why.message, "; ", why.help, ".");
     if (!absl::c_linear_search(sentences, sentence))

@@ -94,8 +94,9 @@ std::vector<const Finding*> WrongStepsOf(const JudgedRun& run) {
   for (const Finding& finding : run.result.findings) {
     const bool is_new = finding.at <= EndOfStory(run.verdict) &&
                         rules.insert(finding.rule).second;
-    if (is_new &&
-        (steps.size() < kRulesShown || IsPrincipal(run.verdict, finding))) {
+    if (IsPrincipal(run.verdict, finding)
+            ? is_new || steps.empty()
+            : is_new && steps.size() < kRulesShown) {
       steps.push_back(&finding);
     }
   }

@@ -90,7 +90,7 @@ function plotsOf(doc: Document): Plot[] {
   }];
   return [...rate('Writes', 'acknowledged', b.writes, 'lead'), ...rate('Reads', 'served', b.reads, 'lead'),
     ...rate('Failures', 'failed, or no response', failures, 'bad'), {
-    title: 'Latency', log: true, text: duration,
+    title: size > 1 ? `Latency: typical median and highest p99 within ${duration(size * doc.bucket)}` : 'Latency', log: true, text: duration,
     curves: [
       { name: 'median', values: latencies(b.p50, size, (all) => all[all.length >> 1]), colour: 'op', width: 1.25 },
       { name: 'p99', values: latencies(b.p99, size, (all) => all[all.length - 1]), colour: 'lead', width: 1.25 },

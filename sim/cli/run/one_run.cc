@@ -217,14 +217,17 @@ int ConcludeRun(const CommonOptions& common, const RunOptionsCli& options,
   const reports::RunReport explained =
       saved ? std::move(saved->report)
             : ReportOf(common, options, printed, conclusion.find_causes);
+  // The verdict is that of the run itself, even if a shrunk one explains it.
+  brief.replay = explained.replay;
+  if (brief.failure && explained.failure)
+    brief.failure->directory = explained.failure->directory;
   if (common.json) {
-    brief.replay = explained.replay;
     Out(reports::RunJson(brief, &explained) + "\n");
   } else {
     if (has_text) Out(reports::ExplanationText(explained, text, style));
     if (saved && !saved->divergence.empty())
       Out(style.Paint(reports::Color::kBad, saved->divergence));
-    Out(reports::RunEnding(explained, style));
+    Out(reports::RunEnding(brief, style));
   }
   const absl::Status written = WriteRunFiles(options, printed, explained);
   if (written.ok()) return sim::ExitCodeOf(run.verdict);

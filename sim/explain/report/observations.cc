@@ -47,9 +47,9 @@ bool SyncedInVain(Slice call, NodeId node,
   if (space == Slice::npos || !absl::EndsWith(call.substr(0, space), "sync")) {
     return false;
   }
-  const std::string lost = absl::StrCat("/", call.substr(space + 1), " lost ");
+  const std::string file = absl::StrCat("/", call.substr(space + 1), " ");
   return absl::c_any_of(losses, [&](const auto& loss) {
-    return loss.first == node && loss.second.starts_with(lost);
+    return loss.first == node && loss.second.starts_with(file);
   });
 }
 

@@ -127,13 +127,14 @@ ReportStep OwnStep(const JudgedRun& run, const RunReport& report) {
 }
 
 ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
-                     std::size_t place) {
+                     std::size_t place, std::string need = "") {
   using Trigger = FaultTrigger::Kind;
   // By ReportFault::Need.
   constexpr const char* kNeeds[] = {
       "fault", "needed fault", "suspected fault",
       "fault that lost the write; others also lose writes"};
   const ReportFault& fault = report.faults[place];
+  if (need.empty()) need = kNeeds[fault.need];
   const LedgerEntry& entry = *ledger.Find(fault.id);
   const FaultTrigger& trigger = entry.fault.trigger;
   const std::string until = fault.to_ns > fault.from_ns
@@ -145,8 +146,7 @@ ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
       .at_ns = fault.from_ns,
       .text = Capital(action) + ".",
       .detail = absl::StrCat(
-          Capital(kNeeds[fault.need]), ", named \u201c", fault.id, "\u201d",
-          until,
+          Capital(need), ", named \u201c", fault.id, "\u201d", until,
           fault.outcome == fault.title ? "" : ". Effect: " + fault.outcome,
           "."),
       .fault = static_cast<std::int32_t>(place),
@@ -155,8 +155,8 @@ ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
           (trigger.kind == Trigger::kEvent || trigger.kind == Trigger::kRole),
       .action = action,
       .result = absl::StrCat(
-          kNeeds[fault.need],
-          entry.interrupted.empty() ? "" : ", at " + entry.interrupted, until)};
+          need, entry.interrupted.empty() ? "" : ", at " + entry.interrupted,
+          until)};
 }
 
 bool IsUntested(const ReportFault& fault) {
@@ -179,8 +179,10 @@ Nanos FirstUntestedToTell(const RunReport& report, Nanos until) {
 
 // The experiments are about the first story. The others get only the needed
 // faults of their own time. `lost` is the write of the first story, if traced.
+// `of_consequence`: the story is about another violation than the experiments,
+// so it may need the faults that they have ruled out.
 void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
-               const LostValue* lost, ReportStory* story) {
+               bool of_consequence, const LostValue* lost, ReportStory* story) {
   const Nanos untested_from = FirstUntestedToTell(report, story->to_ns);
   std::vector<ReportStep> steps;
   std::vector<std::string> others;
@@ -196,6 +198,12 @@ void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
         InfoOf(ledger.Find(fault.id)->fault.kind).causes >= NodeState::kCrashed;
     if (lost_it || (cause && (first || then))) {
       steps.push_back(FaultStep(ledger, report, i));
+    } else if (first && of_consequence && then && fault.effective() &&
+               !fault.is_heal() && fault.need == ReportFault::kNotNeeded &&
+               steps.size() < kMaxUntested) {
+      steps.push_back(
+          FaultStep(ledger, report, i,
+                    "fault that " + report.failure->id + " does not need"));
     } else if (then && fault.effective()) {
       others.push_back(absl::StrCat(fault.title, " (",
                                     reports::MomentText(fault.from_ns), ")"));
@@ -291,6 +299,7 @@ void FillStories(const JudgedRun& run, RunReport* report) {
         violation.id == kLostAckId)
       story.rule = RuleSentence(report->failure->guarantee);
     AddFaults(run.result.ledger, *report, &story == &first,
+              !findings.empty() && findings[0] != violation.anomaly(),
               violation.lost_value(), &story);
   }
   report->why = ObservedCause(run);

@@ -305,7 +305,7 @@ std::string ProgramsDeployment::ExplainLateStart(NodeId node) {
   return absl::StrCat(
       NodeName(node), " ", WhyNotStarted(node), " within ",
       settings::FormatQuantity(ready.within, settings::Dimension::kDuration),
-      " of simulated time (ready.within). Last output:", output(node).Tail(),
+      " of simulated time (ready.within)\n  Last output:", output(node).Tail(),
       guests().ExplainFailedStart(node, advice));
 }
 
@@ -385,10 +385,10 @@ absl::Status ProgramsDeployment::Boot() {
     const bool succeeded =
         std::get<ProcessExit::Code>(exit->exit->status).value == 0;
     const Slice advice = succeeded ? kForegroundAdvice : "";
-    problem = absl::StrCat(NodeName(exit->node),
-                           " did not start: ", exit->exit->Text(),
-                           ". Last output:", output(exit->node).Tail(),
-                           guests().ExplainFailedStart(exit->node, advice));
+    problem =
+        absl::StrCat(NodeName(exit->node), " did not start: ", exit->Reason(),
+                     "\n  Last output:", output(exit->node).Tail(),
+                     guests().ExplainFailedStart(exit->node, advice));
   }
   if (!problem.empty() && !loop().over()) {
     if (!date_advice_.empty()) problem += guest::kAdvicePrefix + date_advice_;

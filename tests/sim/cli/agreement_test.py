@@ -86,6 +86,14 @@ class Agreement(test_util.InScratch):
                     self.assertIn(words, junit)
         self.assertTrue(self.outages and self.losses)
 
+    def test_the_verdict_of_a_shrunk_failure_is_that_of_its_seed(self):
+        scenario = self.write("s.toml", FAILING[0])
+        _, sweep = self.sweep_json(scenario, "--swarm", "--seeds", str(SEEDS), "--reruns", "0")
+        words = ["fuzz", scenario, "--seed", sweep["buckets"][0]["seed"], "--out", self.results]
+        doc = json.loads(test_util.wringer(*words, "--json").stdout)
+        self.assertNotEqual(doc["headline"], doc["failure"]["headline"])
+        self.assertIn(doc["headline"], test_util.wringer(*words).stdout.splitlines()[-1])
+
     def test_a_permitted_loss(self):
         for seed in range(1, SEEDS + 1):
             words = ["fuzz", self.write("s.toml", ASYNC), "--seed", str(seed), "--no-keep", "--reruns", "0"]

@@ -163,7 +163,7 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
         self.assertIn("did not recover", data["head"])
         self.assertIn("no remaining voter", data["why"])
         results = {check["name"]: check["result"] for check in data["checks"]}
-        self.assertEqual(results["quiescence"], "noted")
+        self.assertEqual(results["did not become idle"], "noted")
 
     def test_the_headline_names_the_failure_and_not_the_rule(self):
         page = page_of("scenarios/mutants/expiry_lost_at_boot.toml", "--no-expect")[1]

@@ -195,7 +195,7 @@ class Buckets(Triage):
     def test_the_position_of_a_lost_value_does_not_split_a_bucket(self):
         for end in "first", "last":
             self.assertEqual(self.signature(SILENT, f"options.bug.value=replay-skips-{end}", MANY_KEYS, ONLY_PUTS)["fate"], "kept")
-            self.assertIn(f"was the {end} value in /log", self.found("report.json").read_text(encoding="utf-8"))
+            self.assertIn("of /log, and was still there afterwards", self.found("report.json").read_text(encoding="utf-8"))
 
     def test_a_lost_delete_has_no_fate(self):
         self.assertEqual(self.signature(SILENT, "options.bug.value=deletes-unlogged", "workload.keys.count=30",
@@ -428,7 +428,7 @@ class Reports(Triage):
 
     def test_garbage_is_shown_with_its_bytes_and_the_option_that_causes_it(self):
         output = test_util.wringer("run", PLANTED, "--set", "options.bug.value=garbles", "-v", "--out", self.results).stdout
-        for words in "bug=garbles", "-> garbage", r"\xfe", "Prevented by --set options.bug.value=none":
+        for words in "bug=garbles", "-> garbage", r"\xfe", "Prevented by  --set options.bug.value=none":
             self.assertIn(words, output)
 
     def test_the_log_excerpt_has_the_rare_line(self):
@@ -470,11 +470,11 @@ class Reports(Triage):
             return self.found("bug-report.md").read_text(encoding="utf-8")
         power = 'do = "power-loss", keep = "0%"'
         text = report("log-unsynced", power, power)
-        lost_at = re.search(r"(?m)^(\S+ s)  n1  v\d+ was at byte", text)[1]
-        self.assertIn(f"Needed fault: n1 loses power at {lost_at}.", text)
+        written = float(re.search(r"At (\S+) s: Client \d+ writes", text)[1])
+        self.assertIn(f"At {'0.400' if written < 0.4 else '1.500'} s: n1 loses power. Needed fault", text)
         self.assertIn("Other faults may also be enough.", text)
         text = report("log-unsynced,third-start-forgets", power, 'do = "crash"')
-        self.assertRegex(text, r"At 1\.500 s: n1 crashes\. This fault lost the write")
+        self.assertRegex(text, r"At 1\.500 s: n1 crashes\. Fault that lost the write")
 
     def test_an_open_that_truncates_says_so(self):
         crash = 'faults.timeline = [{ at = "1s", do = "crash", node = "n1", for = "10ms" }]'

@@ -67,7 +67,7 @@ TEST(DumpProperty, TheShortFormOfARegressionIsShort) {
   scenario.expect.violation = "safety/lost-ack";
   const std::string text = DumpDifferences(scenario);
   EXPECT_EQ(text,
-            "format = 1\nname = \"x\"\nseed = \"0x1\"\n\n"
+            "format = 1\nname = \"x\"\nseed = 1\n\n"
             "[run]\nlength = \"800ms\"\n\n[cluster]\nnodes = 2\n\n"
             "[replication.primary_backup]\nack = \"async\"\n\n"
             "[workload]\nclients = 1\nscript = [\n"

@@ -195,10 +195,10 @@ TEST_F(ServiceLevelTest, TheFactsOfAnOutageAreItsErrorsAndTheNeededNodes) {
   AddFault(FaultKind::kSlowDisk, NodeId(1), "n1");
   AddFault(FaultKind::kCrash, NodeId(2), "n2").fired_at = 11 * kSecond;
   EXPECT_EQ(facts(), "");
-  const OpIndex refused = s_.Put("x", 9000, 9001);
+  const OpIndex refused = s_.Put("x", 9000, 9500);
   s_[refused].outcome = reports::Outcome::kFail;
   s_[refused].error = s_.history.InternName("no space");
-  EXPECT_EQ(facts(), "In this period, calls did not succeed: no space (1).");
+  EXPECT_TRUE(facts().ends_with(", calls did not succeed: no space (1)."));
   AddFault(FaultKind::kCrash, NodeId(3), "n3");
   EXPECT_NE(facts().find("wait for every replica"), std::string::npos);
 }

@@ -59,7 +59,6 @@ std::string DifferenceText(const Recoverability& core) {
     const std::string ends = LogEndsText(core);
     return ends.empty() ? "" : "replicas differ: " + ends;
   }
-  // The words before the colon name the failure bucket.
   const bool received = least->Inspect().snapshot_progress > 0;
   return absl::StrCat(
       "replicas differ", received ? " despite a snapshot transfer: " : ": ",
