@@ -72,6 +72,8 @@ void NoteHostFile(const Thread& thread, StringSet HostUse::* part,
 // Updates the times of a file that has just been created or truncated, even to
 // its old size.
 void NoteRewrite(Kernel& kernel, const std::string& path);
+// Updates the times of a file that is about to be written or resized.
+void NoteWrite(Kernel& kernel, const OpenFile& file);
 // Runs getsockopt(SO_PEERCRED) in a container.
 Outcome GetPeerCredentials(Thread& thread);
 

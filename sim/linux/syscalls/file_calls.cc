@@ -182,6 +182,8 @@ Outcome Resize(Thread& thread) {
     return thread.Refuse("fallocate that collapses or inserts a range",
                          EOPNOTSUPP);
   }
+  if (!thread.call.begun)
+    NoteWrite(thread.kernel, OpenFile(thread, thread.int_arg(0)));
   return RunOnDisk(thread, [&](DataFolder& data, const TracedCall& call) {
     const bool allocates = call.number == SYS_fallocate &&
                            (thread.arg(1) & FALLOC_FL_PUNCH_HOLE) == 0;

@@ -206,6 +206,7 @@ void SetModified(Kernel& kernel, const struct stat& status, timespec time,
   const MirrorFile* const file = data == nullptr ? nullptr : data->Find(status);
   if (file != nullptr && status.st_nlink > 0) {
     data->SetModified(*file, ToNanos(time));
+    assigned->modified.reset();
   } else {
     assigned->modified = time;
   }
@@ -383,11 +384,28 @@ void NoteRewrite(Kernel& kernel, const std::string& path) {
   }
 }
 
+void NoteWrite(Kernel& kernel, const OpenFile& file) {
+  if (!file.valid() || !S_ISREG(file.status.st_mode) ||
+      (::fcntl(file.copy.get(), F_GETFL) & O_ACCMODE) == O_RDONLY) {
+    return;
+  }
+  const DataFolder* const data = kernel.data();
+  if (data != nullptr && file.status.st_nlink > 0 &&
+      data->Find(file.status) != nullptr) {
+    // The disk keeps the time, even if the file had no name before.
+    const auto assigned = kernel.assigned_times().find(KeyOf(file.status));
+    if (assigned != kernel.assigned_times().end())
+      assigned->second.modified.reset();
+  } else if (AssignedTimes* const times = NoteChange(kernel, file.status)) {
+    times->modified = times->changed;
+  }
+}
+
 void AddStatCalls(CallTable* table) {
   constexpr Support kSimulatedTimes = Partial(
-      "Writes update the modification time only for named files on the disk. "
-      "Elsewhere, as in `/tmp`, only `mkdir`, `truncate`, and an `open` that "
-      "creates or truncates do. The change time is updated with it, and by "
+      "Outside the disk, as in `/tmp`, writes through a mapping and changes of "
+      "a directory's entries do not update the modification time. "
+      "The change time is updated with it, and by "
       "`chmod` and `utimensat`, but not by `chown`, links or renames. The "
       "access time equals the modification time until a program sets it. A "
       "restart resets the change and access times.");

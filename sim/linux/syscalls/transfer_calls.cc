@@ -139,6 +139,7 @@ Outcome WriteToDisk(Thread& thread, const OpenFile& file,
       IsMisalignedDirectIo(file, from, position)) {
     return -EINVAL;
   }
+  if (from.size > 0) NoteWrite(thread.kernel, file);
   return RunOnDisk(thread, [&](DataFolder& data, const TracedCall& call) {
     return data.AdmitWrite(*call.file, position + from.size);
   });
@@ -214,6 +215,8 @@ Outcome TransferMessages(Thread& thread) {
 
 // How many bytes the source has is not known, so ask the disk for one more.
 Outcome CopyToFile(Thread& thread) {
+  const int target = thread.int_arg(thread.call.number == SYS_sendfile ? 0 : 2);
+  if (!thread.call.begun) NoteWrite(thread.kernel, OpenFile(thread, target));
   return RunOnDisk(thread, [](DataFolder& data, const TracedCall& call) {
     return data.AdmitWrite(*call.file, call.file->bytes.size() + 1);
   });

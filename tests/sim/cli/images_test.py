@@ -80,6 +80,12 @@ echo kept > new; mv new synced; echo also > /log/synced; sync; echo changed > /e
         for kind in "crash", "power-loss":
             self.assertIn("<kept also changed>", self.output(text + faults({"at": "500ms", "do": kind, "node": "db", "for": "100ms"})))
 
+    def test_a_write_updates_the_modification_time_of_any_file(self):
+        paths = "/etc/motd /new /run/new /data/new"
+        run = f"for f in {paths}; do echo >> $f; done; sleep 2.5; for f in {paths}; do echo >> $f; done; echo '<'$(stat -c %Y {paths})'>'; "
+        said = self.output(guests("db", image=self.image(files={"etc/motd": "image"}), tmpfs=["/run"], run=run + "echo up; " + IDLE, ready={"log": "up"}))
+        self.assertIn("<" + " ".join(["1704067202"] * 4) + ">", said)
+
     def test_writable_bind_mounts_are_copies(self):
         os.mkdir(self.path("state"))
         self.write("state/old", "old\n")
