@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <climits>
 #include <cstddef>
 #include <cstring>
 #include <filesystem>
@@ -249,6 +250,30 @@ bool CreateWith(const char* path, const std::string& text, mode_t mode = 0644) {
          ::close(file) == 0;
 }
 
+// Like `mkdir -p`. As in Docker, a dangling link gets its target created; a
+// container may have left one above a mount point. Allocates no memory.
+bool CreateDirectories(const char* path, int steps_left = 40) {
+  if (::mkdir(path, 0755) == 0) return true;
+  const int error = errno;
+  if (error == EEXIST && ::access(path, F_OK) == 0) return true;
+  const std::size_t name = Slice(path).rfind('/') + 1;
+  if ((error != EEXIST && error != ENOENT) || name > PATH_MAX ||
+      steps_left == 0) {
+    return false;
+  }
+  char other[2 * PATH_MAX + 1] = {};
+  std::memcpy(other, path, name);
+  if (error == ENOENT) {
+    if (name < 2) return false;
+    other[name - 1] = '\0';
+    return CreateDirectories(other, steps_left - 1) &&
+           (::mkdir(path, 0755) == 0 || errno == EEXIST);
+  }
+  char* const target = other + name;
+  return ::readlink(path, target, PATH_MAX) > 0 &&
+         CreateDirectories(*target == '/' ? target : other, steps_left - 1);
+}
+
 }  // namespace
 
 std::vector<std::string> VisibleFolders(
@@ -334,7 +359,7 @@ bool CarryOut(const RootStep& step, const char* label) {
     case RootStep::Kind::kEnterEmptyRoot:
       return EnterEmptyRoot(path, label);
     case RootStep::Kind::kFolder:
-      return ::mkdir(path, 0755) == 0 || errno == EEXIST;
+      return CreateDirectories(path);
     case RootStep::Kind::kFile:
       return CreateWith(path, step.from);
     case RootStep::Kind::kLink:

@@ -107,6 +107,13 @@ echo kept > new; mv new synced; echo also > /log/synced; sync; echo changed > /e
             said = self.run_text(0, text + faults({"at": "500ms", "do": kind, "node": "b", "for": "100ms"}), "--log", "node")
             self.assertEqual(sorted(re.search("<(job.*?)>", said)[1].split()), starts)
 
+    def test_a_dangling_link_above_a_volume_gets_its_target(self):
+        image = self.image(base=tar_of(programs("ln", *TOOLS)))
+        for target in "/not/there", "../also/not/there":
+            run = f"test -e /old || {{ echo kept > /a/b/v/file; mv /a /old; ln -s {target} /a; }}; " + IDLE
+            self.run_text(0, guests("db", image=image, volumes=["/a/b/v"], run=run) + command("test -s /a/b/v/file", node="db") +
+                          faults({"at": "500ms", "do": "crash", "node": "db", "for": "100ms"}))
+
     def test_faults_find_the_syscalls_on_a_volume(self):
         text = guests("db", image=self.image(Volumes={"/var/db": {}}), run="sleep 0.2; cd /var/db; >new; mv new old; " + IDLE)
         crash = {"when": {"call": "renameat2", "file": "new"}, "do": "crash", "node": "same", "for": "100ms"}
