@@ -93,7 +93,7 @@ bool Harms(const LedgerEntry& entry, const Halt& halt,
            const Scenario& scenario) {
   // The ledger gives the time 0 to faults that fire before the load.
   if (!entry.fired || entry.fired_at > std::max<Nanos>(halt.at, 0) ||
-      !absl::c_linear_search(entry.nodes, halt.node)) {
+      !entry.NamesDiskOf(halt.node)) {
     return false;
   }
   const bool active = entry.ended_at < 0 || entry.ended_at >= halt.at;

@@ -77,8 +77,7 @@ std::vector<std::uint32_t> DamageOf(const RunResult& result, NodeId node) {
   std::uint32_t place = 0;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (!entry.fired) continue;
-    const bool hits = absl::c_linear_search(entry.nodes, node);
-    if (hits && entry.effect.count > 0 && TakesData(entry)) {
+    if (entry.NamesDiskOf(node) && entry.effect.count > 0 && TakesData(entry)) {
       faults.push_back(place);
     }
     ++place;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -43,6 +44,20 @@ bool AimsAt(NodeId leader, const FaultSpec& fault) {
 bool NamesFunction(const FaultTrigger& trigger, Slice name) {
   return trigger.kind == FaultTrigger::Kind::kFunction &&
          MatchesPattern(name, trigger.text);
+}
+
+std::vector<NodeId> DiskPeersOf(const std::vector<NodeId>& nodes,
+                                FaultTarget* cluster) {
+  std::vector<NodeId> peers;
+  for (const NodeId other : cluster->Replicas()) {
+    const NodeDisk* const disk = cluster->Disk(other);
+    const auto shares = [&](NodeId node) {
+      return node != other && cluster->Disk(node) == disk;
+    };
+    if (disk != nullptr && absl::c_any_of(nodes, shares))
+      peers.push_back(other);
+  }
+  return peers;
 }
 
 }  // namespace
@@ -426,6 +441,7 @@ void FaultDriver::Fire(std::size_t index) {
   if (leader != kNoNode && AimsAt(leader, aimed)) leader_hit_ = leader;
   entry.fault = fault.resolved.pinned;
   entry.nodes = fault.resolved.nodes;
+  entry.disk_peers = DiskPeersOf(entry.nodes, cluster_);
   entry.target = fault.resolved.target;
   entry.fired = true;
   ++changes_;

@@ -1,5 +1,6 @@
 #include "sim/world/fault/ledger.h"
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
@@ -38,6 +39,11 @@ std::vector<const LedgerEntry*> Ledger::EntriesOf(Slice id) const {
     found.push_back(entry);
   }
   return found;
+}
+
+bool LedgerEntry::NamesDiskOf(NodeId node) const {
+  return absl::c_linear_search(nodes, node) ||
+         absl::c_linear_search(disk_peers, node);
 }
 
 std::array<FaultTally, kFaultKindCount> Ledger::Tally() const {

@@ -57,6 +57,8 @@ struct LedgerEntry {
   // The nodes that the fault names: ascending, and as text ("n1 | n2 n3").
   std::vector<NodeId> nodes;
   std::string target;
+  // The other nodes that use a disk of `nodes`.
+  std::vector<NodeId> disk_peers{};
   // How often the trigger occurred before the fault fired.
   std::uint64_t occurred = 0;
   // The syscall that was about to be made: "rename db/meta.tmp"; or the
@@ -74,6 +76,9 @@ struct LedgerEntry {
 
   // True if the step was applied, or its goal already held.
   bool happened() const { return fired && !effect.missed; }
+
+  // True if the fault names the node, or another one with the same disk.
+  bool NamesDiskOf(NodeId node) const;
 
   FaultVerdict verdict() const {
     if (!fired) return FaultVerdict::kPlanned;

@@ -107,6 +107,18 @@ echo kept > new; mv new synced; echo also > /log/synced; sync; echo changed > /e
             said = self.run_text(0, text + faults({"at": "500ms", "do": kind, "node": "b", "for": "100ms"}), "--log", "node")
             self.assertEqual(sorted(re.search("<(job.*?)>", said)[1].split()), starts)
 
+    def test_a_disk_fault_waives_the_exits_of_all_nodes_on_that_disk(self):
+        image = self.image()
+        writer = "while echo more > /v/$((i+=1)); do sleep 0.1; done; exit 1"
+        for kind in {"do": "io-error", "on": ["write"]}, {"do": "disk-full"}:
+            self.output(guests("idle", image=image, volumes=["v:/v"], run=IDLE) +
+                        guests("writer", image=image, volumes=["v:/v"], run=writer) +
+                        faults({"at": "300ms", "node": "idle", "for": "300ms"} | kind))
+        # An exit that does not depend on the fault still counts.
+        self.output(guests("idle", image=image, volumes=["v:/v"], run=IDLE) +
+                    guests("writer", image=image, volumes=["v:/v"], run="test -e /ran && " + IDLE + "; >/ran; sleep 0.4; echo > /v/x; exit 1") +
+                    faults({"at": "300ms", "do": "disk-full", "node": "idle", "for": "300ms"}), code=1)
+
     def test_a_dangling_link_above_a_volume_gets_its_target(self):
         image = self.image(base=tar_of(programs("ln", *TOOLS)))
         for target in "/not/there", "../also/not/there":
