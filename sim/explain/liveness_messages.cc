@@ -547,10 +547,8 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
       const std::string when =
           halt.at < 0 ? " before the load" : " at " + ShortDuration(halt.at);
       if (halt.faulted) {
-        return absl::StrCat(halt.is_sanitizer_report
-                                ? "a sanitizer found an error on "
-                                : "a process crashed on ",
-                            NodeName(halt.node), when, ": ", halt.Reason());
+        return absl::StrCat("a process crashed on ", NodeName(halt.node), when,
+                            ": ", halt.Reason());
       }
       return absl::StrCat(NodeName(halt.node), " halted", when,
                           halt.remains_without_faults

@@ -45,7 +45,8 @@ void TellIdlePlan(const JudgedRun& run, Lines* lines) {
 // A halt that fails the run has its own line.
 void TellHalts(const JudgedRun& run, Lines* lines) {
   constexpr std::size_t kMaxShown = 3;
-  const bool violated = run.verdict.Shows(Info(Rule::kNoHalt).id);
+  const bool violated = run.verdict.Shows(Info(Rule::kNoHalt).id) ||
+                        run.verdict.Shows(Info(Rule::kSanitizer).id);
   StringSet told;
   for (const Halt& halt : run.result.halts) {
     std::string text = absl::StrCat(NodeName(halt.node), ": ", halt.Reason());

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/counted.h"
 #include "engine/base/marks.h"
+#include "reports/history/describe.h"
 #include "reports/report/check_labels.h"
 #include "reports/report/figures.h"
 #include "sim/explain/explainer.h"
@@ -154,6 +155,19 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
     }
     case RuleKind::kInvariant:
       return InvariantLine(*result.Get<Invariant>());
+    case RuleKind::kSanitizer: {
+      const Halt& report = *result.Get<Halt>();
+      return VerdictLine{
+          LineSign::kViolated,
+          "sanitizers",
+          absl::StrCat("on ", NodeName(report.node), " ",
+                       report.at < 0 ? "before the load"
+                                     : "at " + reports::MomentText(report.at),
+                       ": ", report.Reason()),
+          "SAFETY",
+          VerdictLine::kPlain,
+          "sanitizer report"};
+    }
     case RuleKind::kDefect:
       return std::nullopt;
     case RuleKind::kLiveness:

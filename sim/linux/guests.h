@@ -143,6 +143,16 @@ struct DiskError {
   int error = 0;       // EIO or ENOSPC
 };
 
+// A `write` to a file, device, pipe or Unix socket, other than the output of a
+// command. It has not been made yet.
+struct FileWrite {
+  // Enough for a line of text, or for the top of a stack trace.
+  static constexpr std::size_t kMaxBytes = 2048;
+  NodeId node{};
+  int pid = 0;    // as the node's guests see it
+  Slice bytes{};  // the first kMaxBytes
+};
+
 // A moment at which a power loss is most likely to find a bug.
 struct DiskMoment {
   enum class Kind : std::uint8_t { kSyncBegins, kRenamed };
@@ -252,7 +262,9 @@ struct GuestOptions {
   // while all others go on. It is not called during `setup`. Slows a run by
   // about 10 %.
   std::function<bool(const SiteCall&)> on_site{};
-  // These two may call no function of Guests either, and do not change the run.
+  // These three may call no function of Guests either, and do not change the
+  // run.
+  std::function<void(const FileWrite&)> on_write{};
   std::function<void(const DiskError&)> on_disk_error{};
   std::function<void(const DyingProcess&)> on_dying{};
 

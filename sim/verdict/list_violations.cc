@@ -101,13 +101,20 @@ class ViolationList {
 
   Nanos end() const { return result_.ended - result_.load_began; }
 
-  // A crash is followed at once by the exit of the same program.
+  // A crash or a sanitizer's report is followed at once by the exit of the same
+  // program.
   bool FollowsCrash(const RuleResult& result) {
     const Halt* const halt = result.Get<Halt>();
-    if (halt == nullptr) return false;
+    if (halt == nullptr || halt->is_sanitizer_report) return false;
+    const auto precedes = [halt](const Halt& other) {
+      return other.node == halt->node && halt->at - other.at < kMillisecond;
+    };
     const Halt* const before = std::exchange(last_halt_, halt);
-    return before != nullptr && before->node == halt->node &&
-           halt->at - before->at < kMillisecond;
+    return (before != nullptr && precedes(*before)) ||
+           absl::c_any_of(result_.halts, [&](const Halt& other) {
+             return other.is_sanitizer_report && other.at <= halt->at &&
+                    precedes(other);
+           });
   }
 
   reports::Interval TimeOfLimit(Rule rule) const {
@@ -281,7 +288,7 @@ class ViolationList {
   // later false assertion.
   bool Explains(const Violation& cause, const Violation& effect) const {
     if (cause.id == kLostAckId) return effect.Get<CheckEvidence>() != nullptr;
-    if (cause.rule != Rule::kNoHalt || TraitsOf(scenario_).transparent)
+    if (cause.Get<Halt>() == nullptr || TraitsOf(scenario_).transparent)
       return false;
     if (effect.rule == Rule::kAlways)
       return effect.time.to_ns > cause.time.to_ns;

@@ -210,6 +210,7 @@ class LivenessRules {
   void JudgeHalts() {
     bool held = true;
     for (const Halt& halt : result_.halts) {
+      if (halt.is_sanitizer_report) continue;
       const std::optional<Waiver> waiver = WaiverOf(halt);
       held &= waiver.has_value();
       Add(Rule::kNoHalt, kViolated, waiver, halt);

@@ -210,6 +210,7 @@ class SafetyRules {
     verdict_.always_allowed = SystemOf(scenario_).MayViolate(scenario_, {});
     RunCheckers();
     JudgeDefects();
+    JudgeSanitizers();
     JudgeOracles();
     JudgeInvariants();
     JudgeChecks();
@@ -335,6 +336,14 @@ class SafetyRules {
     RuleResult result{Rule::kNoDefect, RuleStatus::kViolated};
     if (!result_.defects.empty()) result.evidence = Defect{result_.defects[0]};
     verdict_.rules.push_back(std::move(result));
+  }
+
+  void JudgeSanitizers() {
+    for (const Halt& halt : result_.halts) {
+      if (!halt.is_sanitizer_report) continue;
+      verdict_.rules.push_back(
+          {Rule::kSanitizer, RuleStatus::kViolated, {}, halt});
+    }
   }
 
   void JudgeOracles() {

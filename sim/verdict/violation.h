@@ -52,7 +52,7 @@ struct Defect {
 //   checkers                     CheckEvidence
 //   oracles                      Finding
 //   assertions                   Invariant
-//   kNoHalt                      Halt
+//   kNoHalt, kSanitizer          Halt
 //   kAvailable, kRecoversInTime, kMetastable   Outage
 //   kServes, kSurvives           Unanswered
 //   kNodesRecover, kReadyInTime  UnreadyNode

@@ -29,6 +29,7 @@ void TakeDriverOutput(Slice text) {
   calls.set_on_write_acked([](NodeId) {});
   OperationLog log(&calls);
   SanitizerReader sanitizers;
+  sanitizers.AddBytes(0, text);
   for (const Slice line : absl::StrSplit(text, '\n')) {
     ParseSdkRecord(line).IgnoreError();
     sanitizers.Add(0, line);

@@ -196,8 +196,9 @@ bool SetStop(const RunOptionsCli& options, const sim::Scenario& scenario,
              sim::DebugOptions* debug, sim::RunOptions* run) {
   if (options.stop_at.empty()) {
     const auto& capsule = scenario.capsule;
-    debug->stops_at_halt =
-        !capsule || capsule->violation == Info(sim::Rule::kNoHalt).id;
+    debug->stops_at_halt = !capsule ||
+                           capsule->violation == Info(sim::Rule::kNoHalt).id ||
+                           capsule->violation == Info(sim::Rule::kSanitizer).id;
     if (capsule) debug->first_halt = capsule->at;
     if (!debug->stops_at_halt && capsule->at > 0 && !run->until) {
       run->until = capsule->at;

@@ -172,7 +172,7 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
       requests_.push_back({"The raw data of a request", nullptr, call.client,
                            call.call_ns, call.return_ns});
     }
-  } else if (violation.rule == Rule::kNoHalt) {
+  } else if (violation.Get<Halt>() != nullptr) {
     failed_node_ = violation.node;
     if (HostSystemOf(run.scenario) == nullptr) return;
     follow("The last request in flight", LastRequestInFlight(result, until_));

@@ -64,6 +64,7 @@ absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
   options.on_line = [this](const auto& line) { OnLine(line); };
   options.on_exit = [this](const auto& exit) { OnExit(exit); };
   options.on_crash = [this](const auto& crash) { OnCrash(crash); };
+  options.on_write = [this](const auto& write) { OnWrite(write); };
   options.on_disk_error = [this](const auto& error) { OnDiskError(error); };
   options.on_dying = [this](const auto& one) { debugger_->OnDying(one); };
   options.on_disk_moment = [this](const guest::DiskMoment& moment) {
@@ -268,6 +269,20 @@ void GuestDeployment::OnSanitizerReport(
            .is_sanitizer_report = true});
 }
 
+// A report may go to a sanitizer's log_path, or to a redirected stderr.
+void GuestDeployment::OnWrite(const guest::FileWrite& write) {
+  const std::pair process(write.node, write.pid);
+  if (!reporting_.contains(process) && !HasSanitizerReport(write.bytes)) return;
+  SanitizerReader& reader = reporting_[process];
+  for (const SanitizerReport& report :
+       reader.AddBytes(world().scenario_now(), write.bytes)) {
+    after_turn_.Call(0, [this, node = write.node, report] {
+      OnSanitizerReport(node, report);
+    });
+  }
+  if (!reader.is_in_report()) reporting_.erase(process);
+}
+
 void GuestDeployment::OnDiskError(const guest::DiskError& error) {
   got_disk_error_.insert(error.node);
   env::Trace* const trace = testbed().trace.ForNode(error.node);
@@ -415,6 +430,8 @@ void GuestDeployment::AddRemarks() {
 absl::Status GuestDeployment::Report() {
   for (auto& [node, reader] : sanitizers_)
     OnSanitizerReport(node, reader.Flush());
+  for (auto& [process, reader] : reporting_)
+    OnSanitizerReport(process.first, reader.Flush());
   Abort(BlackBox::Report());
   LogLastLines(guests_->EndRun());
   RunResult& result = testbed().result;

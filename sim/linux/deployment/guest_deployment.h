@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sim/harness/black_box/black_box.h"
+#include "sim/harness/black_box/later.h"
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/linux/deployment/guest_debugger.h"
 #include "sim/linux/deployment/node_output.h"
@@ -103,6 +104,7 @@ class GuestDeployment : public BlackBox {
   void OnCrash(const guest::ProcessCrash& crash);
   void OnSanitizerReport(NodeId node,
                          const std::optional<SanitizerReport>& report);
+  void OnWrite(const guest::FileWrite& write);
   void OnDiskError(const guest::DiskError& error);
   void LogLastLines(const std::vector<guest::OutputLine>& lines);
   void AddRemarks();
@@ -113,7 +115,10 @@ class GuestDeployment : public BlackBox {
 
   const GuestRunOptions& run_options_;
   std::map<NodeId, NodeOutput> output_;
-  std::map<NodeId, SanitizerReader> sanitizers_;
+  std::map<NodeId, SanitizerReader> sanitizers_;  // of the output
+  // For the processes that are writing a report to a file, by node and id.
+  std::map<std::pair<NodeId, int>, SanitizerReader> reporting_;
+  Later after_turn_{&world()};
   std::unique_ptr<guest::Guests> guests_;
   std::optional<GuestDebugger> debugger_;
   // The patterns of function triggers that match no function of a program yet.

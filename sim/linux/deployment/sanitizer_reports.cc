@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
 namespace wringer::sim {
@@ -61,6 +62,13 @@ std::optional<std::string> BeginsSanitizerReport(Slice line) {
                       kind);
 }
 
+bool HasSanitizerReport(Slice text) {
+  for (const Slice line : absl::StrSplit(text, '\n')) {
+    if (BeginsSanitizerReport(line)) return true;
+  }
+  return false;
+}
+
 std::optional<SanitizerReport> SanitizerReader::Add(Nanos at, Slice line) {
   constexpr std::size_t kMaxFrames = 8;
   constexpr int kMaxLines = 40;  // other processes may print in between
@@ -77,7 +85,24 @@ std::optional<SanitizerReport> SanitizerReader::Add(Nanos at, Slice line) {
   return ended ? Flush() : std::nullopt;
 }
 
+std::vector<SanitizerReport> SanitizerReader::AddBytes(Nanos at, Slice bytes) {
+  constexpr std::size_t kLongestReportLine = 4096;
+  std::vector<SanitizerReport> reports;
+  for (const char byte : bytes) {
+    if (byte != '\n') {
+      if (partial_line_.size() < kLongestReportLine) partial_line_ += byte;
+    } else if (auto report = Add(at, std::exchange(partial_line_, {}))) {
+      reports.push_back(*std::move(report));
+    }
+  }
+  partial_line_at_ = at;
+  if (!open_ && !BeginsSanitizerReport(partial_line_)) partial_line_.clear();
+  return reports;
+}
+
 std::optional<SanitizerReport> SanitizerReader::Flush() {
+  if (!open_ && !partial_line_.empty())
+    Add(partial_line_at_, std::exchange(partial_line_, {}));
   return std::exchange(open_, std::nullopt);
 }
 

@@ -1,6 +1,6 @@
-// Finds the reports of sanitizers and of Go's race detector in the output of a
-// node. An exit code does not show them: a program may go on after a report, or
-// be restarted.
+// Finds the reports of sanitizers and of Go's race detector in whatever a node
+// writes. An exit code does not show them: a program may go on after a report,
+// or be restarted.
 #ifndef WR_SIM_LINUX_DEPLOYMENT_SANITIZER_REPORTS_H_
 #define WR_SIM_LINUX_DEPLOYMENT_SANITIZER_REPORTS_H_
 
@@ -23,16 +23,26 @@ struct SanitizerReport {
 // Returns SanitizerReport::what if the line is the first of a report.
 std::optional<std::string> BeginsSanitizerReport(Slice line);
 
+// True if any line of `text` is the first of a report.
+bool HasSanitizerReport(Slice text);
+
 class SanitizerReader {
  public:
   // Call it with each line. Returns a report once its first stack has ended.
   std::optional<SanitizerReport> Add(Nanos at, Slice line);
+  // In place of Add, for the writes of one process. They may end within a line,
+  // and may be binary data.
+  std::vector<SanitizerReport> AddBytes(Nanos at, Slice bytes);
+  // True if a report has begun, and was not returned yet.
+  bool is_in_report() const { return open_ || !partial_line_.empty(); }
   // Returns the report that has begun and was not returned yet, if any.
   std::optional<SanitizerReport> Flush();
 
  private:
   std::optional<SanitizerReport> open_;
   int lines_ = 0;  // of the open report
+  std::string partial_line_;
+  Nanos partial_line_at_ = 0;
 };
 
 }  // namespace wringer::sim

@@ -56,6 +56,7 @@ struct RunState {
   FunctionCoverage* coverage = nullptr;
   std::function<bool(Slice)> watches_function;
   std::function<bool(const FunctionEntry&)> on_function;
+  std::function<void(const FileWrite&)> on_write;
   std::function<void(const DiskError&)> on_disk_error;
   std::function<void(const DyingProcess&)> on_dying;
   std::string crash_directory;

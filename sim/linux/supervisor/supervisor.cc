@@ -358,6 +358,7 @@ void Supervisor::ConnectCallbacks() {
   run_.coverage = options_.coverage;
   run_.watches_function = options_.watches_function;
   run_.on_function = options_.on_function;
+  run_.on_write = options_.on_write;
   run_.on_disk_error = options_.on_disk_error;
   run_.on_dying = options_.on_dying;
   run_.crash_directory = options_.crash_directory;

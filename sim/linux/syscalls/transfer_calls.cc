@@ -157,6 +157,11 @@ Outcome Write(Thread& thread) {
     return socket != nullptr ? socket->Send(thread, file, from)
                              : file.simulated->Write(thread, file, from);
   }
+  if (const auto& on_write = thread.kernel.run().on_write;
+      on_write && thread.call.number == SYS_write && !thread.call.has_blocked) {
+    on_write({thread.kernel.runtime()->id(), thread.process.id,
+              from.Gather(thread, 0, FileWrite::kMaxBytes)});
+  }
   if (from.peer != 0 && NamesSocketOfHost(thread, from.peer))
     return -ECONNREFUSED;
   if (MayBlock(file.status)) return TransferOnStream(thread, file, from, true);

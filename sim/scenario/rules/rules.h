@@ -29,6 +29,7 @@ enum class RuleKind : std::uint8_t {
   kChecker,      // the history, after the run
   kOracle,       // the state of the nodes, during the run
   kInvariant,    // the system's own statements
+  kSanitizer,    // the instrumentation of a program
   kDefect,       // the simulator's own interfaces
   kLiveness,     // the experiments of sim/harness
   kExpectation,  // a limit in [expect]

@@ -58,6 +58,9 @@ std::optional<FinishedSetup> RunSetup(const SetupInputs& inputs) {
     has_findings |=
         FindAssertion(line.text) || BeginsSanitizerReport(line.text);
   };
+  options.on_write = [&](const auto& write) {
+    has_findings |= HasSanitizerReport(write.bytes);
+  };
   options.on_record = [&](const auto& record) {
     has_findings |= MentionsSdkAssertion(record.text);
   };

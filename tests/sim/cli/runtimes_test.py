@@ -63,19 +63,20 @@ int main(int argc, char** argv) {
                                                     capture_output=True, check=False).returncode != 0:
             self.skipTest(f"cc -fsanitize={sanitizer} does not work; install gcc")
 
-        def run(code, argument):
-            return self.run_text(code, guests("app", folders=["{here}"], run="exec {here}/program " + argument, restart="always") +
+        def run(code, argument, **keys):
+            return self.run_text(code, guests("app", folders=["{here}"], run="exec {here}/program " + argument, restart="always", **keys) +
                                  command("EXIT=1 {here}/program", node="app"))
-        run(0, "")
-        said = run(1, "bug")
-        for text in words:
-            self.assertIn(text, said)
+        in_file = [f"{tool}_OPTIONS=log_path=/data/report" for tool in ("ASAN", "TSAN")]
+        run(0, "", environment=in_file)
+        for said in run(1, "bug"), run(1, "bug", environment=in_file), run(1, "bug 2>/dev/null"):
+            for text in "FAIL safety/sanitizer", *words:
+                self.assertIn(text, said)
 
     def test_address_sanitizer(self):
-        self.check("address", "AddressSanitizer reported heap-use-after-free at main")
+        self.check("address", "AddressSanitizer reported heap-use-after-free (in main)")
 
     def test_thread_sanitizer(self):
-        self.check("thread", "ThreadSanitizer reported data race at worker")
+        self.check("thread", "ThreadSanitizer reported data race (in worker)")
 
     def prints(self, code, text, more=""):
         return self.run_text(code, guests("app", run="cat /files/text; " + IDLE) + file("text", text) + CHECK + more)
@@ -89,7 +90,15 @@ Write at 0x00c000012128 by goroutine 7:
 
 Previous read at 0x00c000012128 by main goroutine:
 """)
-        self.assertIn("race detector reported a data race at main.(*Log).Append", said)
+        self.assertIn("race detector reported a data race (in main.(*Log).Append)", said)
+
+    def test_a_report_may_be_written_to_a_file_in_pieces(self):
+        pieces = ["WARNING: DATA RACE", "\\n", "Write at 0x00c0 by ", "goroutine 7:\\n", "  main.", "(*Log).Append()\\n", "\\n"]
+        for count in 1, 3, len(pieces):
+            run = "".join(f"printf '{piece}' >> /tmp/race; " for piece in pieces[:count])
+            said = self.run_text(1, guests("app", run=run + IDLE) + CHECK)
+            self.assertIn("race detector reported a data race", said)
+        self.assertIn("(in main.(*Log).Append)", said)
 
     def test_a_report_that_a_fault_cuts_short_counts(self):
         self.prints(1, "==2==ERROR: AddressSanitizer: heap-use-after-free on address 0x6020\n",
