@@ -367,6 +367,10 @@ class Guests {
   }
   // Discards what a container has written outside its volumes. REQUIRES: !Up.
   virtual void ResetRoot(NodeId node) = 0;
+  // Gives a server a new address, and returns it. Returns nothing if a guest
+  // has contacted the old one without looking up its name, and so would not
+  // find the new one. REQUIRES: !Up.
+  virtual std::optional<std::string> ChangeAddress(NodeId node) = 0;
   // Makes everything that the node's guests have written so far durable, as if
   // the node had been installed long ago. Takes no simulated time, and does
   // nothing if the node is down or has no disk.

@@ -179,6 +179,7 @@ struct FaultSpec {
   // `keep` is ignored. Higher numbers lose more.
   std::uint64_t state = 0;
   std::string process;       // kill-process: a pattern for its name; empty: any
+  bool keep_root = false;    // recreate: only the address changes
   Nanos by = 0;              // clock-step
   std::int64_t rate = 0;     // clock-drift, parts per million
   std::uint64_t spare = 0;   // disk-full: bytes that may still be written

@@ -77,12 +77,15 @@ std::string ReverseName(Address address) {
                       ".in-addr.arpa");
 }
 
+bool IsAskedFor(const HostRecord& host, const DnsQuestion& question) {
+  return std::ranges::any_of(host.names, [&](const std::string& name) {
+    return absl::EqualsIgnoreCase(name, question.name);
+  });
+}
+
 // Returns nothing if the name does not exist.
 std::optional<std::vector<std::string>> FindDnsRecords(
     const DnsQuestion& question, const std::vector<HostRecord>& hosts) {
-  const auto is_asked = [&](const std::string& name) {
-    return absl::EqualsIgnoreCase(name, question.name);
-  };
   bool exists = false;
   std::vector<std::string> records;
   const auto add = [&](std::uint32_t type, const std::string& data) {
@@ -91,9 +94,10 @@ std::optional<std::vector<std::string>> FindDnsRecords(
       records.push_back(DnsRecord(type, data));
   };
   for (const HostRecord& host : hosts) {
-    if (std::ranges::any_of(host.names, is_asked)) {
+    if (IsAskedFor(host, question)) {
       add(kTypeA, DnsWord(host.address >> 16) + DnsWord(host.address));
-    } else if (is_asked(ReverseName(host.address))) {
+    } else if (absl::EqualsIgnoreCase(ReverseName(host.address),
+                                      question.name)) {
       add(kTypePtr, DnsLabels(host.names.front()));
     }
   }
@@ -102,6 +106,18 @@ std::optional<std::vector<std::string>> FindDnsRecords(
 }
 
 }  // namespace
+
+std::vector<Address> AddressesAskedFor(Slice query,
+                                       const std::vector<HostRecord>& hosts) {
+  std::vector<Address> addresses;
+  if (query.size() < kDnsHeaderBytes) return addresses;
+  const std::optional<DnsQuestion> question = ReadDnsQuestion(query);
+  for (const HostRecord& host : hosts) {
+    if (question && IsAskedFor(host, *question))
+      addresses.push_back(host.address);
+  }
+  return addresses;
+}
 
 std::optional<std::string> AnswerDnsQuery(Slice query,
                                           const std::vector<HostRecord>& hosts,

@@ -21,6 +21,10 @@ struct HostRecord {
   std::vector<std::string> names{};
 };
 
+// The addresses of the hosts whose name a DNS query asks for.
+std::vector<Address> AddressesAskedFor(Slice query,
+                                       const std::vector<HostRecord>& hosts);
+
 // Returns the response to a DNS message, or nothing if it is no query. It has A
 // and PTR records. The addresses of a shared name are rotated by `turn`.
 std::optional<std::string> AnswerDnsQuery(Slice query,

@@ -47,6 +47,7 @@ void Unbind(Endpoint local, std::uint64_t owner, Bindings* bound) {
 
 NetworkStack::NetworkStack(SimNetwork* network, NodeRuntime* runtime)
     : runtime_(runtime),
+      address_(AddressOf(runtime->id())),
       bus_(network, runtime),
       last_id_(std::uint64_t{runtime->id().value()} << 48 |
                std::uint64_t{runtime->incarnation().value()} << 32),
@@ -184,8 +185,12 @@ void NetworkStack::PowerOff() {
 void NetworkStack::Send(const Packet& packet) {
   if (!powered_ || !runtime_->alive()) return;
   const Address to = packet.to.address;
-  if (!IsLocal(to)) {
-    return bus_.Send(NodeId(to - kClusterNetwork), Encode(packet));
+  // The machine itself refuses what it sends to an old address of its own.
+  if (!IsLocal(to) && NodeWith(to) != runtime_->id()) {
+    const bool initiates = packet.kind == Packet::Kind::kSyn ||
+                           packet.kind == Packet::Kind::kDatagram;
+    if (initiates && on_literal_ && !learned_.contains(to)) on_literal_(to);
+    return bus_.Send(NodeWith(to), Encode(packet));
   }
   loopback_.push_back(Encode(packet));
   if (!loopback_alarm_.is_set()) loopback_alarm_.SetIn(0);
@@ -206,21 +211,27 @@ void NetworkStack::OnMessage(NodeId from, Slice bytes) {
   if (from != runtime_->id()) OnPacket(bytes);
 }
 
+void NetworkStack::OnDnsQuery(const Packet& query) {
+  const std::vector<HostRecord> hosts = hosts_();
+  for (const Address address : AddressesAskedFor(query.data, hosts))
+    learned_.insert(address);
+  // A counter would repeat itself with a fixed pattern of queries.
+  const std::optional<std::string> response = AnswerDnsQuery(
+      query.data, hosts, Mix64(std::uint64_t(runtime_->busy_until())) >> 32);
+  if (response) SendDatagram(kNameServer, query.from, *response);
+}
+
 void NetworkStack::OnPacket(Slice bytes) {
   using Kind = Packet::Kind;
   const std::optional<Packet> packet = DecodePacket(bytes);
   if (!packet) return;
-  if (packet->kind == Kind::kDatagram && packet->to == kNameServer && hosts_) {
-    // A counter would repeat itself with a fixed pattern of queries.
-    const std::optional<std::string> response =
-        AnswerDnsQuery(packet->data, hosts_(),
-                       Mix64(std::uint64_t(runtime_->busy_until())) >> 32);
-    if (response) SendDatagram(kNameServer, packet->from, *response);
-    return;
-  }
+  if (packet->kind == Kind::kDatagram && packet->to == kNameServer && hosts_)
+    return OnDnsQuery(*packet);
+  const bool is_ours = IsLocal(packet->to.address);
   if (packet->kind == Kind::kDatagram) {
+    learned_.insert(packet->from.address);
     const DatagramReceiver* receiver =
-        OwnerOf(receivers_, packet->to, packet->from);
+        is_ours ? OwnerOf(receivers_, packet->to, packet->from) : nullptr;
     if (receiver != nullptr) return (*receiver)(packet->from, packet->data);
     if (packet->connection == 0) return;
     return Send({.kind = Kind::kUnreachable,
@@ -237,7 +248,7 @@ void NetworkStack::OnPacket(Slice bytes) {
   if (known != connections_.end()) {
     const std::shared_ptr<TcpConnection> connection = known->second;
     connection->OnPacket(*packet);
-  } else if (packet->kind == Kind::kSyn &&
+  } else if (packet->kind == Kind::kSyn && is_ours &&
              OwnerOf(acceptors_, packet->to, packet->from) != nullptr) {
     Add(packet->connection, packet->to, packet->from,
         TcpConnection::State::kAccepting);

@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,7 +39,10 @@ class NetworkStack final : private env::MessageReceiver {
   NetworkStack(SimNetwork* network, NodeRuntime* runtime);
 
   NodeRuntime* runtime() const { return runtime_; }
-  Address address() const { return AddressOf(runtime_->id()); }
+  Address address() const { return address_; }
+  // The old address then refuses connections and datagrams, as if another
+  // machine had taken it.
+  void set_address(Address address) { address_ = address; }
   bool IsLocal(Address to) const {
     return to == kAnyAddress || IsLoopback(to) || to == address();
   }
@@ -77,8 +81,12 @@ class NetworkStack final : private env::MessageReceiver {
 
   // From now on, the machine answers DNS queries to kNameServer with what
   // `hosts` returns at that moment. Programs can still bind to port 53.
-  void ServeNames(std::function<std::vector<HostRecord>()> hosts) {
+  // `on_literal` gets each address that the machine contacts although it has
+  // neither looked it up nor received a datagram from it.
+  void ServeNames(std::function<std::vector<HostRecord>()> hosts,
+                  std::function<void(Address)> on_literal) {
     hosts_ = std::move(hosts);
+    on_literal_ = std::move(on_literal);
   }
 
   // Delivers the packets that the machine has sent to itself, and their
@@ -96,6 +104,7 @@ class NetworkStack final : private env::MessageReceiver {
 
   void OnMessage(NodeId from, Slice bytes) override;
   void OnPacket(Slice bytes);
+  void OnDnsQuery(const Packet& query);
   void Send(const Packet& packet);
   std::shared_ptr<TcpConnection> Add(std::uint64_t id, Endpoint local,
                                      Endpoint remote,
@@ -109,6 +118,7 @@ class NetworkStack final : private env::MessageReceiver {
   using Bindings = std::map<Endpoint, std::map<std::uint64_t, Handler>>;
 
   NodeRuntime* const runtime_;
+  Address address_;
   SimBus bus_;
   bool powered_ = true;
   std::uint64_t last_id_;
@@ -120,6 +130,8 @@ class NetworkStack final : private env::MessageReceiver {
   std::deque<std::string> loopback_;                          // encoded packets
   Alarm loopback_alarm_;
   std::function<std::vector<HostRecord>()> hosts_;  // see ServeNames
+  std::function<void(Address)> on_literal_;
+  std::set<Address> learned_;  // from lookups and datagrams
   // When TIME_WAIT ends, by local endpoint and TcpConnection::reuses_address.
   std::map<std::pair<Endpoint, bool>, Nanos> time_wait_;
 };

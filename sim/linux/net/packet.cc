@@ -10,6 +10,25 @@
 
 namespace wringer::sim::guest {
 
+namespace {
+
+// The upper half of the network has blocks with one address for each server.
+constexpr Address kFirstBlock = kClusterNetwork + 0x8000;
+constexpr std::uint32_t kBlocks = 32;
+constexpr std::uint32_t kBlockSize = 1024;
+static_assert(kConfigNodeBase <= kBlockSize);
+
+}  // namespace
+
+Address ChangedAddressOf(NodeId node, std::uint32_t changes) {
+  return kFirstBlock + (changes - 1) % kBlocks * kBlockSize + node.value();
+}
+
+NodeId NodeWith(Address address) {
+  const bool changed = address - kFirstBlock < kBlocks * kBlockSize;
+  return NodeId(changed ? address % kBlockSize : address - kClusterNetwork);
+}
+
 std::string AddressText(Address address) {
   return absl::StrCat(address >> 24, ".", address >> 16 & 255, ".",
                       address >> 8 & 255, ".", address & 255);

@@ -21,6 +21,11 @@ inline constexpr Address kClusterNetwork = 0x0a000000;
 
 // n1 has 10.0.0.1, n2 has 10.0.0.2, and so on.
 inline Address AddressOf(NodeId node) { return kClusterNetwork + node.value(); }
+// The address of a server after `changes` changes, from 1 on. n2 gets
+// 10.0.128.2, 10.0.132.2 and so on; these repeat after 32 changes.
+Address ChangedAddressOf(NodeId node, std::uint32_t changes);
+// The node that has or had the address, if such a node exists.
+NodeId NodeWith(Address address);
 inline bool IsLoopback(Address address) { return address >> 24 == 127; }
 std::string AddressText(Address address);
 

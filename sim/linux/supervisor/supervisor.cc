@@ -142,10 +142,13 @@ struct Machine {
   CommandId main_command{};
   std::shared_ptr<DiskUsers> disk{};  // null if it has none
   RootLayer root{};                   // of a container
+  Address address = AddressOf(node.runtime->id());
+  std::uint32_t address_changes = 0;
+  bool is_known_by_address = false;  // see Guests::ChangeAddress
 };
 
 HostRecord RecordOf(const Machine& machine) {
-  HostRecord host{AddressOf(machine.node.runtime->id()), machine.node.aliases};
+  HostRecord host{machine.address, machine.node.aliases};
   host.names.insert(host.names.begin(), machine.node.host_name);
   return host;
 }
@@ -174,6 +177,7 @@ class Supervisor final : public Guests {
     WR_CHECK(!Up(node));
     Of(node).root = {};
   }
+  std::optional<std::string> ChangeAddress(NodeId node) override;
   void SyncDisk(NodeId node) override;
   void Pause(NodeId node) override { KernelOf(node).set_paused(true); }
   void Resume(NodeId node) override { KernelOf(node).set_paused(false); }
@@ -278,6 +282,7 @@ class Supervisor final : public Guests {
   void AddDisk(Machine& machine);
   std::string HostsFile(const Machine& reader) const;
   std::vector<HostRecord> DnsRecords() const;
+  void NoteLiteralAddress(Address address);
   CommandId NewCommand() { return CommandId(++commands_); }
   absl::Status Launch(const Command& command, const std::string& text);
   absl::Status LaunchMain(NodeId node);
@@ -437,6 +442,21 @@ std::vector<HostRecord> Supervisor::DnsRecords() const {
   return hosts;
 }
 
+void Supervisor::NoteLiteralAddress(Address address) {
+  const auto owner = machines_.find(NodeWith(address));
+  if (owner != machines_.end() && owner->second.address == address)
+    owner->second.is_known_by_address = true;
+}
+
+std::optional<std::string> Supervisor::ChangeAddress(NodeId node) {
+  WR_CHECK(!Up(node));
+  Machine& machine = Of(node);
+  if (machine.is_known_by_address) return std::nullopt;
+  machine.address = ChangedAddressOf(node, ++machine.address_changes);
+  if (machine.network != nullptr) machine.network->set_address(machine.address);
+  return AddressText(machine.address);
+}
+
 SandboxPlan Supervisor::PlanSandbox(const Machine& machine, int layer,
                                     const std::vector<int>& volumes) const {
   const NodeRuntime& runtime = *machine.node.runtime;
@@ -509,7 +529,9 @@ absl::Status Supervisor::StartIdle(NodeId node) {
   if (machine.network == nullptr) {
     runtime->Boot();
     machine.network = std::make_unique<NetworkStack>(network_, runtime);
-    machine.network->ServeNames([this] { return DnsRecords(); });
+    machine.network->set_address(machine.address);
+    machine.network->ServeNames([this] { return DnsRecords(); },
+                                [this](Address to) { NoteLiteralAddress(to); });
     machine.last_pid = 1;
   }
   std::shared_ptr<DataFolder> data;

@@ -289,6 +289,11 @@ const std::vector<Field>& NodeFields() {
           "choose only among the processes with this name (* is a wildcard)",
           "\"postgres\"")
           .For(Of(K::kKillProcess)),
+      Value<FlagCodec, &S::keep_root>(
+          "keep_root",
+          "keep the files outside the volumes, and change only the address",
+          "true")
+          .For(Of(K::kRecreate)),
       Value<DurationCodec, &S::by>("by", "size of the clock jump", "\"-400ms\"")
           .Between(-kDay, kDay)
           .For(Of(K::kClockStep)),

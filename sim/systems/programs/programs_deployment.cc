@@ -79,6 +79,10 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
             finished_jobs_.contains(node));
   }
   void Terminate(NodeId node) override;
+  bool IsContainer(NodeId node) const override {
+    return groups_.contains(node) && !group(node).image.empty();
+  }
+  std::string Recreate(NodeId node, bool keep_root) override;
 
   // ---- GuestDeployment ----
   DeathReport StopServer(Machine* host, Death death,
@@ -509,6 +513,19 @@ void ProgramsDeployment::Terminate(NodeId node) {
                                        "killed after stop_grace_period"));
                 Kill(node, Death::kProcess, {});
               });
+}
+
+std::string ProgramsDeployment::Recreate(NodeId node, bool keep_root) {
+  if (!keep_root) guests().ResetRoot(node);
+  const std::optional<std::string> address = UsesAddressOf(scenario(), node)
+                                                 ? std::nullopt
+                                                 : guests().ChangeAddress(node);
+  const std::string parts =
+      absl::StrCat(keep_root ? "its old root" : "a fresh root", " and ",
+                   address ? "the new address " + *address
+                           : "its old address, which is used without a lookup");
+  Log(node, absl::StrCat(kOwnLinePrefix, "recreated with ", parts));
+  return parts;
 }
 
 bool ProgramsDeployment::TakeMessage(const guest::OutputLine& line) {

@@ -1,6 +1,7 @@
 #include "sim/systems/programs/programs_swarm.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -153,32 +154,89 @@ void SpareNodes(std::uint64_t seed, Scenario* s) {
   s->faults = {.timeline = std::move(kept), .random = {}};
 }
 
-// Only a server with a restart policy can survive the death of any process. The
-// kills replace the deaths of whole nodes, whose restart would hide a hang.
-void AddProcessKills(std::uint64_t seed, Scenario* s) {
+// The nodes of the groups that `fits`, unless the user has excluded one of
+// `kinds`, for them or for all.
+std::vector<NodeId> NodesFor(const Scenario& s,
+                             std::initializer_list<FaultKind> kinds,
+                             bool (*fits)(const GuestSpec&)) {
   std::vector<NodeId> nodes;
-  for (const GuestSpec& row : Programs(*s).guests) {
-    if (row.restart == RestartPolicy::kNo || Spares(row, FaultKind::kCrash) ||
-        Spares(row, FaultKind::kKillProcess)) {
-      continue;
-    }
+  for (const GuestSpec& row : Programs(s).guests) {
+    const auto is_excluded = [&](FaultKind kind) {
+      return Spares(row, kind) ||
+             (s.fuzz && absl::c_linear_search(s.fuzz->exclude, kind));
+    };
+    if (!fits(row) || absl::c_any_of(kinds, is_excluded)) continue;
     for (const std::string& name : row.nodes)
-      nodes.push_back(NodeNamed(*s, name));
+      nodes.push_back(NodeNamed(s, name));
   }
-  Draw draw(seed, SwarmGroup::kProcessFaults, 7);
-  if (nodes.empty() || !draw.Percent(30)) return;
+  return nodes;
+}
+
+// Replaces the deaths of whole nodes by one to three faults of `kind`, because
+// the restart of a node would hide its hang or its stale address. Returns the
+// new faults.
+std::span<FaultSpec> ReplaceDeaths(FaultKind kind, Slice id,
+                                   const std::vector<NodeId>& nodes,
+                                   std::uint64_t seed, Draw* draw,
+                                   Scenario* s) {
   s->faults = {.timeline = PlanFaults(*s, seed), .random = {}};
-  std::erase_if(s->faults.timeline, [](const FaultSpec& fault) {
+  std::vector<FaultSpec>& timeline = s->faults.timeline;
+  std::erase_if(timeline, [](const FaultSpec& fault) {
     return InfoOf(fault.kind).causes >= NodeState::kCrashed;
   });
-  swarm::DropDependents(&s->faults.timeline);
-  for (std::uint32_t left = draw.Count(1, 3); left > 0; --left) {
-    FaultSpec& fault = s->faults.timeline.emplace_back();
-    fault.id = absl::StrCat("kill-one-", left);
-    fault.kind = FaultKind::kKillProcess;
-    fault.trigger.at = draw.Between(0, s->run.length - 1);
+  swarm::DropDependents(&timeline);
+  const std::uint32_t count = draw->Count(1, 3);
+  for (std::uint32_t left = count; left > 0; --left) {
+    FaultSpec& fault = timeline.emplace_back();
+    fault.id = absl::StrCat(id, "-", left);
+    fault.kind = kind;
+    fault.trigger.at = draw->Between(0, s->run.length - 1);
     fault.nodes = {
-        Target::Node(nodes[draw.Count(0, std::uint32_t(nodes.size() - 1))])};
+        Target::Node(nodes[draw->Count(0, std::uint32_t(nodes.size() - 1))])};
+  }
+  return std::span(timeline).last(count);
+}
+
+// Only a server with a restart policy can survive the death of any process.
+// Returns false if this seed has no such fault.
+bool AddProcessKills(std::uint64_t seed, Scenario* s) {
+  const std::vector<NodeId> nodes = NodesFor(
+      *s, {FaultKind::kKillProcess, FaultKind::kCrash},
+      [](const GuestSpec& row) { return row.restart != RestartPolicy::kNo; });
+  Draw draw(seed, SwarmGroup::kProcessFaults, 7);
+  if (nodes.empty() || !draw.Percent(30)) return false;
+  ReplaceDeaths(FaultKind::kKillProcess, "kill-one", nodes, seed, &draw, s);
+  return true;
+}
+
+// A named or anonymous volume says where a container keeps its data. Without
+// one, its root may be that place. A command may leave files there too.
+bool MayNeedItsRoot(const Scenario& s, NodeId node) {
+  const auto is_for_data = [](const std::string& text) {
+    const VolumeSpec volume = *ParseVolume(text);
+    return !volume.is_host_path() && !volume.read_only;
+  };
+  const auto runs_there_early = [&](const CommandSpec& command) {
+    const NodeId named = NodeNamed(s, command.node);
+    return command.at.phase != CommandTime::Phase::kEnd &&
+           (named == node || named == kNoNode);
+  };
+  return absl::c_none_of(GuestOf(s, node).volumes, is_for_data) ||
+         absl::c_any_of(Programs(s).commands, runs_there_early);
+}
+
+// 40 % of the seeds that the kills have left are about as many as they have.
+void AddRecreations(std::uint64_t seed, Scenario* s) {
+  const std::vector<NodeId> nodes = NodesFor(
+      *s, {FaultKind::kRecreate, FaultKind::kShutdown, FaultKind::kCrash},
+      [](const GuestSpec& row) { return !row.image.empty(); });
+  Draw draw(seed, SwarmGroup::kProcessFaults, 8);
+  if (nodes.empty() || !draw.Percent(40)) return;
+  for (FaultSpec& fault :
+       ReplaceDeaths(FaultKind::kRecreate, "recreate", nodes, seed, &draw, s)) {
+    const Nanos length = draw.Between(1, 20) * 100 * kMillisecond;
+    fault.duration = NanosRange{length, length};
+    fault.keep_root = MayNeedItsRoot(*s, fault.nodes.front().node);
   }
 }
 
@@ -208,7 +266,7 @@ void FinishProgramsSwarm(std::uint64_t seed, const DrawnFaults& faults,
   if (faults.drawn) {
     ReplaceDrivers(seed, s);
     SpareNodes(seed, s);
-    if (!faults.aim) AddProcessKills(seed, s);
+    if (!faults.aim && !AddProcessKills(seed, s)) AddRecreations(seed, s);
   }
   DrawOptions(seed, s);
 }

@@ -38,6 +38,7 @@ constexpr Edit kParameterEdits[] = {
     [](FaultSpec* f) { f->state = 0; },
     [](FaultSpec* f) { f->keep = 0; },
     [](FaultSpec* f) { f->keep = kAlways; },
+    [](FaultSpec* f) { f->keep_root = f->kind == FaultKind::kRecreate; },
     [](FaultSpec* f) { f->by /= 2; },
     [](FaultSpec* f) { f->rate /= 2; },
     [](FaultSpec* f) { f->spare = 0; },
@@ -159,6 +160,7 @@ std::vector<Scenario> WeakerFaults(const Scenario& scenario,
     FaultSpec changed = old;
     changed.kind = *milder;
     changed.keep = milder == FaultKind::kPowerLoss ? 0 : FaultSpec{}.keep;
+    changed.keep_root = false;
     propose(changed);
   }
   for (const Edit edit : kParameterEdits) {

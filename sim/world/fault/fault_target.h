@@ -125,6 +125,12 @@ class FaultTarget {
     return "";
   }
 
+  virtual bool IsContainer(NodeId) const { return false; }
+  // Prepares the next start as that of a new container. Returns what that has:
+  // "a fresh root and the address 10.0.128.2". REQUIRES: IsContainer(node) &&
+  // !Up(node).
+  virtual std::string Recreate(NodeId, bool /*keep_root*/) { return ""; }
+
   // ---- parts of the world ----
   virtual World& world() = 0;
   virtual SimNetwork& network() = 0;

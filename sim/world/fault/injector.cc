@@ -29,6 +29,7 @@ std::unique_ptr<Injector> NewInjector(const InjectorContext& context) {
     case FaultKind::kShutdown:
     case FaultKind::kResetConnections:
     case FaultKind::kKillProcess:
+    case FaultKind::kRecreate:
       return NewProcessInjector(context);
     case FaultKind::kSlowCpu:
       return NewCpuInjector(context);

@@ -1,6 +1,7 @@
 // crash, power-loss, os-crash, wipe: kill the node, and restart it when the
 // fault ends. pause: the node runs nothing while time passes for the others.
-// For guests, also stall, shutdown, reset-connections and kill-process.
+// For guests, also stall, shutdown, recreate, reset-connections and
+// kill-process.
 #include <algorithm>
 #include <vector>
 
@@ -48,6 +49,10 @@ class DeathInjector : public Injector {
         Mask(node, " had the disk of another node");
         continue;
       }
+      if (recreates() && !cluster.IsContainer(node)) {
+        Mask(node, " is not a container");
+        continue;
+      }
       const bool reaches = Reaches(node);
       faults.Add(&fault);
       down_.push_back(node);
@@ -89,6 +94,12 @@ class DeathInjector : public Injector {
       if (shuts_down() && context_.cluster->Up(node)) {
         context_.cluster->Kill(node, Death::kProcess, {});
       }
+      if (recreates()) {
+        recreated_.push_back(
+            absl::StrCat(NodeName(node), " got ",
+                         context_.cluster->Recreate(
+                             node, context_.fault->pinned.keep_root)));
+      }
       // Another fault may still keep the node down.
       if (StateOf(faults) >= NodeState::kCrashed) continue;
       if (!context_.cluster->Up(node)) context_.cluster->Restart(node);
@@ -106,6 +117,11 @@ class DeathInjector : public Injector {
     effect.silent_losses = silent_losses_;
     effect.crash_states = total_.crash_states;
     effect.masked = masked_;
+    if (!recreated_.empty()) {
+      effect.count = recreated_.size();
+      effect.text = absl::StrJoin(recreated_, "; ");
+      return effect;
+    }
     if (killed + prolonged == 0) return effect;
     AppendPart(&effect.text, total_.files_erased, "file erased",
                "files erased");
@@ -135,8 +151,11 @@ class DeathInjector : public Injector {
 
  private:
   bool wipes() const { return context_.fault->pinned.kind == FaultKind::kWipe; }
+  bool recreates() const {
+    return context_.fault->pinned.kind == FaultKind::kRecreate;
+  }
   bool shuts_down() const {
-    return context_.fault->pinned.kind == FaultKind::kShutdown;
+    return context_.fault->pinned.kind == FaultKind::kShutdown || recreates();
   }
   Nanos now() const { return context_.cluster->world().now(); }
   // True if the fault can destroy something on the node. A node that is down
@@ -169,6 +188,7 @@ class DeathInjector : public Injector {
   std::uint64_t prolonged_ = 0;       // Prolonged() when the fault ended
   bool ended_process_ = false;        // this fault killed a running node
   std::uint64_t silent_losses_ = 0;   // wipes that forced a group to old data
+  std::vector<std::string> recreated_;  // what each new container has
   DeathReport total_;
 };
 

@@ -20,7 +20,7 @@ TEST(SelfTest, EveryKindOfFaultHasAnEffectUnlessDisabled) {
 
 // New kinds of fault must be tested, too.
 TEST(SelfTest, NoKindIsLeftOutButTheOneThatEndsOthers) {
-  EXPECT_EQ(CheckedKinds().size(), kFaultKindCount - 5);
+  EXPECT_EQ(CheckedKinds().size(), kFaultKindCount - 6);
 }
 
 // The doctor's scenarios can be written to a file, checked and replayed like

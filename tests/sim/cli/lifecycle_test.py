@@ -2,13 +2,14 @@
 
     lifecycle_test.py PATH_OF_WRINGER SOURCE_DIR
 """
+import os
 import sys
 import tomllib
 import unittest
 
 import test_util
 import images_test
-from services_test import CHECK, HEAD, IDLE, command, faults, file, guests
+from services_test import CHECK, HEAD, IDLE, command, faults, file, guests, table
 
 
 def assertion(test, name):
@@ -155,6 +156,82 @@ class KillProcess(images_test.WithImages):
         dumps = [tomllib.loads(test_util.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout) for seed in range(1, 17)]
         self.assertEqual({fault["node"] for dump in dumps for fault in dump["faults"].get("timeline", []) if fault["do"] == "kill-process"},
                          {"worker"})
+
+
+class Recreate(images_test.WithImages):
+    SERVER = "import _socket, os\ns = _socket.socket(); s.bind(('', 80)); s.listen()\nwhile True: os.close(s._accept()[0])"
+    RECREATE = {"at": "300ms", "do": "recreate", "node": "api", "for": "200ms"}
+    # It resolves the name once, or for each connection.
+    PROXY = "exec bash -c 'to={}; while :; do : < /dev/tcp/$to/80 && >/tmp/progress; sleep 0.3; done'"
+    CACHED = PROXY.format('$(getent ahostsv4 api | head -1 | cut -d" " -f1)')
+    PROGRESS = command("rm -f /tmp/progress; sleep 2; test -e /tmp/progress", node="proxy")
+
+    def api(self, **keys):
+        # The image has no Python, so it gets the host's.
+        host = [path for path in ("/usr", "/lib", "/lib64") if os.path.exists(path)]
+        return (guests("api", image=self.image(), folders=host, run="exec /usr/bin/python3 -S /files/server.py", ready={"port": 80}, **keys) +
+                file("server.py", self.SERVER))
+
+    def stack(self, proxy, **keys):
+        return self.api() + guests("proxy", run=proxy, depends_on=["api"], **keys) + self.PROGRESS
+
+    def test_only_the_volumes_survive_and_the_stop_is_graceful(self):
+        run = "echo run >> /root-file; echo run >> /v/file; trap 'echo stop >> /v/file; exit' TERM; while :; do sleep 0.05; done"
+        text = guests("api", image=self.image(), volumes=["/v"], run=run) + command("echo '<'$(cat /root-file) / $(cat /v/file)'>'", node="api")
+        for keep_root, files in (False, "<run / run stop run>"), (True, "<run run / run stop run>"):
+            self.assertIn(files, self.run_text(0, text + faults(self.RECREATE | {"keep_root": keep_root}), "--log", "node"))
+
+    def test_a_cached_address_is_refused(self):
+        # The server sets no SO_REUSEADDR, so the old connections must be gone too.
+        said = self.run_text(1, self.stack(self.CACHED) + faults(self.RECREATE), "--ledger", "--log", "node")
+        self.assertIn("api got a fresh root and the new address 10.0.128.1", said)
+        self.assertIn("/dev/tcp/10.0.0.1/80: Connection refused", said)
+        self.assertIn("FAIL safety/always", said)
+
+    def test_the_name_follows_the_address_through_other_faults(self):
+        power = {"do": "power-loss", "node": "api", "for": "100ms"}
+        again = self.RECREATE | {"at": "700ms"}
+        for others, address in ([again], "10.0.132.1"), ([power | {"at": "250ms"}], "10.0.128.1"), ([power | {"at": "800ms"}], "10.0.128.1"):
+            said = self.run_text(0, self.stack(self.PROXY.format("api")) + command("cat /etc/hosts", node="api", name="hosts") +
+                                 faults(self.RECREATE, *others), "--log", "node")
+            self.assertIn(address + " api", said)
+
+    def test_an_address_that_is_used_without_a_lookup_stays(self):
+        self.write("address", "10.0.0.1")
+        uses = [self.stack(self.PROXY.format("$(cat {here}/address)"), folders=["{here}"]),
+                self.api() + guests("test") + command("bash -c ': < /dev/tcp/10.0.0.1/80'"),
+                self.api(environment=["ADVERTISE={ip}"]) + CHECK]
+        for text in uses:
+            # The server cannot bind while its old address has connections in TIME_WAIT.
+            text = text.replace("s.bind", "s.setsockopt(1, 2, 1); s.bind")
+            self.assertIn("its old address", self.run_text(0, text + faults(self.RECREATE), "--ledger"))
+        self.assertIn("the new address", self.run_text(0, self.api(environment=["OTHERS=10.0.0.12 110.0.0.1"]) + CHECK + faults(self.RECREATE), "--ledger"))
+
+    def test_it_needs_a_container(self):
+        self.assertIn("api has no image", self.run_text(2, guests("api", run=IDLE) + CHECK + faults(self.RECREATE)))
+        self.assertIn("api is not a container", self.run_text(4, guests("api", run=IDLE) + CHECK + faults(self.RECREATE | {"node": "any"})))
+
+    def test_generated_faults_find_the_cached_address_and_spare_a_correct_client(self):
+        for code, proxy in (1, self.CACHED), (0, self.PROXY.format("api")):
+            text = self.stack(proxy, exclude_faults=["*"]).replace("s.bind", "s.setsockopt(1, 2, 1); s.bind")
+            self.call(code, "fuzz", self.write("s.toml", HEAD + text), "--seeds", "1..16", "-j", "1", "--out", self.results)
+
+    def generated(self, text):
+        scenario = self.write("s.toml", HEAD + text)
+        dumps = [test_util.wringer("fuzz", scenario, "--dump", "--seed", str(seed), cwd=self.folder, env={"WRINGER_CACHE": self.path("cache")}).stdout
+                 for seed in range(8, 8 * 41, 8)]  # these seeds need no probe run
+        return [fault for dump in dumps for fault in tomllib.loads(dump)["faults"].get("timeline", [])]
+
+    def test_only_what_can_survive_it_is_generated(self):
+        def container(name, **keys):
+            return guests(name, image=self.image(), run=IDLE, **keys)
+        text = (container("store", volumes=["data:/v"]) + container("rooted", volumes=["./conf:/v"]) + container("visited", volumes=["/v"]) +
+                container("spared", exclude_faults=["crash"]) + guests("test", image=self.image(), role="driver") + guests("host", run=IDLE, restart="always") +
+                command("true", node="store") + command("true", at="start", node="visited", name="setup"))
+        self.assertEqual({(fault["node"], fault.get("keep_root", False)) for fault in self.generated(text) if fault["do"] == "recreate"},
+                         {("store", False), ("rooted", True), ("visited", True)})
+        kinds = {fault["do"] for fault in self.generated(text + table("[fuzz]", exclude=["crash"]))}
+        self.assertFalse(kinds & {"recreate", "kill-process"})
 
 
 if __name__ == "__main__":

@@ -52,7 +52,7 @@ PARAMETERS = {
     "io-error": ON_NODE | {"on": ["write"]}, "io-hang": ON_NODE | {"on": ["write"]},
     "membership": {"node": "n2", "action": "remove"}, "config": {"node": "n2", "action": "grant"}, "heal": {},
     "split-shard": {"key": "k2"}, "move-shard": {"key": "k2", "group": 3}, "merge-shard": {"key": "k2"},
-    "stall": {"when": {"log": "never printed"}, "node": "same", "for": "1ms"},
+    "stall": {"when": {"log": "never printed"}, "node": "same", "for": "1ms"}, "recreate": ON_NODE | {"node": "any"},
 } | dict.fromkeys(["bit-rot", "bad-sector", "reset-connections", "kill-process"], {"node": "n2"})
 DESIGNS = {"config": {"replication.model": "primary_backup"}} | dict.fromkeys(
     ["split-shard", "move-shard", "merge-shard"], {"cluster.groups": 2})
@@ -60,7 +60,7 @@ DESIGNS = {"config": {"replication.model": "primary_backup"}} | dict.fromkeys(
 REBOOT = {"at": "1100ms", "do": "power-loss", "node": "n2", "for": "10ms"}
 OTHER_STEPS = {"misdirected-read": [REBOOT], "lost-write": [REBOOT], "heal": [PAUSE | {"at": "900ms"}],
                "merge-shard": [{"at": "500ms", "do": "split-shard", "key": "k2"}]}
-ONLY_FOR_GUESTS = {"stall", "shutdown", "reset-connections", "kill-process"}
+ONLY_FOR_GUESTS = {"stall", "shutdown", "reset-connections", "kill-process", "recreate"}
 
 
 def toml(value):

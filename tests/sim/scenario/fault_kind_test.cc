@@ -26,7 +26,11 @@ TEST(FaultKinds, AMilderKindLeavesMoreOfTheNode) {
   for (const FaultKindInfo& kind : kFaultKinds) {
     if (!kind.milder) continue;
     const FaultKindInfo& milder = InfoOf(*kind.milder);
-    EXPECT_LT(milder.causes, kind.causes) << kind.name;
+    EXPECT_LE(milder.causes, kind.causes) << kind.name;
+    // The shrinker follows these links, so they must not form a cycle.
+    if (milder.causes == kind.causes) {
+      EXPECT_LT(*kind.milder, *FindName<FaultKind>(kind.name)) << kind.name;
+    }
     EXPECT_EQ(milder.hits, kind.hits) << kind.name;
   }
 }

@@ -40,7 +40,7 @@ class TcpStore : public Store {
   }
 
   NodeId NodeAt(guest::Endpoint server) const {
-    const std::uint32_t number = server.address - guest::kClusterNetwork;
+    const std::uint32_t number = guest::NodeWith(server.address).value();
     return number >= 1 && number <= nodes_ ? NodeId(number) : kNoNode;
   }
 

@@ -395,6 +395,21 @@ void WarnOfDrivers(const Scenario& scenario, const FaultSpec& fault, Slice path,
   }
 }
 
+void CheckRecreatedNodes(const Scenario& scenario, const FaultSpec& fault,
+                         Slice path, DiagnosticsByPath* diagnostics) {
+  if (fault.kind != FaultKind::kRecreate) return;
+  for (const GuestSpec& group : Programs(scenario).guests) {
+    if (!group.image.empty()) continue;
+    for (const std::string& name : group.nodes) {
+      const Target node = Target::Node(NodeNamed(scenario, name));
+      if (!absl::c_linear_search(fault.nodes, node)) continue;
+      diagnostics->Error(
+          path, absl::StrCat(name, " has no image, so it cannot be recreated"),
+          "name a container, or use \"shutdown\"");
+    }
+  }
+}
+
 bool DependsOnLeader(FaultSpec fault) {
   bool depends = false;
   ForEachTarget(&fault, [&depends](const Target& target) {
@@ -425,6 +440,7 @@ void CheckFaultsOfGuests(const Scenario& scenario,
                          "use call = \"write\", or the event \"disk-sync\"");
     }
     WarnOfDrivers(scenario, fault, path, diagnostics);
+    CheckRecreatedNodes(scenario, fault, path, diagnostics);
     if (fault.files != FileClass::kAny) {
       diagnostics->Error(path + ".files",
                          "`files` is not supported for programs",

@@ -67,6 +67,29 @@ std::uint32_t NumberInName(Slice name) {
   return numbered && IsReplica(NodeId(number)) ? number : 0;
 }
 
+// The texts of a group in which placeholders are replaced.
+std::vector<std::string> TextsOf(const GuestSpec& group) {
+  std::vector<std::string> texts = group.environment;
+  texts.insert(texts.end(), {group.setup, group.run, group.ready.command});
+  for (const auto* words : {&group.entrypoint, &group.command}) {
+    if (*words) absl::c_copy(**words, std::back_inserter(texts));
+  }
+  return texts;
+}
+
+// True if `text` has `address`, other than as a part of a longer one.
+bool HasAddress(Slice text, Slice address) {
+  const auto is_digit = [text](std::size_t at) {
+    return at < text.size() &&
+           absl::ascii_isdigit(static_cast<unsigned char>(text[at]));
+  };
+  for (std::size_t at = text.find(address); at != Slice::npos;
+       at = text.find(address, at + 1)) {
+    if (!is_digit(at - 1) && !is_digit(at + address.size())) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::optional<VolumeSpec> ParseVolume(Slice text) {
@@ -212,6 +235,31 @@ std::vector<NodeId> ServersFor(const Scenario& scenario, NodeId party) {
     std::ranges::rotate(servers, servers.begin() + std::ptrdiff_t(first));
   }
   return servers;
+}
+
+bool UsesAddressOf(const Scenario& scenario, NodeId node) {
+  const ProgramsSpec& spec = Programs(scenario);
+  const std::string address = guest::AddressText(guest::AddressOf(node));
+  const auto mentions = [&](Slice text, bool on_node) {
+    return HasAddress(on_node ? ExpandPlaceholders(scenario, node, text)
+                              : WithSettings(scenario, text),
+                      address);
+  };
+  bool used = false;
+  for (const GuestSpec& group : spec.guests) {
+    for (const std::string& text : TextsOf(group))
+      used |= mentions(text, &group == &GuestOf(scenario, node));
+  }
+  for (const CommandSpec& command : spec.commands) {
+    const NodeId named = NodeNamed(scenario, command.node);
+    used |= mentions(command.run, named == node || named == kNoNode);
+  }
+  for (const FileSpec& file : spec.files) used |= mentions(file.text, false);
+  if (!spec.client) return used;
+  return used ||
+         (spec.client->protocol == "command"
+              ? mentions(spec.client->run, false)
+              : absl::c_linear_search(ServersFor(scenario, node), node));
 }
 
 std::string WithOptions(const Scenario& scenario, Slice text) {

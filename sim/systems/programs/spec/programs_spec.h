@@ -182,6 +182,10 @@ const GuestSpec& GuestOf(const Scenario& scenario, NodeId node);
 // The nodes that clients connect to. The list of client i begins with the i-th.
 std::vector<NodeId> ServersFor(const Scenario& scenario, NodeId party);
 
+// True if the scenario refers to the node by its address: literally, through
+// {ip}, or as a server of the built-in client.
+bool UsesAddressOf(const Scenario& scenario, NodeId node);
+
 // Replaces {NAME} by the value of each option, except after a dollar sign.
 std::string WithOptions(const Scenario& scenario, Slice text);
 
