@@ -137,7 +137,14 @@ void NetworkStack::SetRefusalHandler(std::uint64_t owner,
   refusal_handlers_[owner] = std::move(handler);
 }
 
-void NetworkStack::EnterTimeWait(const TcpConnection& connection) {
+void NetworkStack::ReleasePorts() {
+  time_wait_.clear();
+  for (const auto& [id, connection] : connections_) released_.insert(id);
+}
+
+void NetworkStack::EnterTimeWait(std::uint64_t id,
+                                 const TcpConnection& connection) {
+  if (released_.contains(id)) return;
   time_wait_[{connection.local(), connection.reuses_address()}] =
       runtime_->Monotonic() + kTimeWait;
 }
@@ -147,7 +154,9 @@ bool NetworkStack::IsHeldByConnection(Endpoint local, bool reuses) const {
     return Overlap(other, local) && !(reuses && other_reuses);
   };
   for (const auto& [id, connection] : connections_) {
-    if (holds(connection->local(), connection->reuses_address())) return true;
+    if (!released_.contains(id) &&
+        holds(connection->local(), connection->reuses_address()))
+      return true;
   }
   for (const auto& [key, end] : time_wait_) {
     if (holds(key.first, key.second) && runtime_->Monotonic() < end)

@@ -72,6 +72,9 @@ class NetworkStack final : private env::MessageReceiver {
   // True if a connection, or one in TIME_WAIT, keeps a socket from binding to
   // `local`. `reuses`: that socket has SO_REUSEADDR.
   bool IsHeldByConnection(Endpoint local, bool reuses) const;
+  // The present connections may still finish, but no longer keep a socket from
+  // binding.
+  void ReleasePorts();
   // If `owner` is above 0 and nobody receives at `to`, that machine reports it
   // to the owner's RefusalHandler.
   void SendDatagram(Endpoint from, Endpoint to, Slice data,
@@ -111,8 +114,11 @@ class NetworkStack final : private env::MessageReceiver {
                                      TcpConnection::State state);
   // Returns false if nobody listens any more.
   bool Accept(std::shared_ptr<TcpConnection> connection);
-  void Forget(std::uint64_t id) { connections_.erase(id); }
-  void EnterTimeWait(const TcpConnection& connection);
+  void Forget(std::uint64_t id) {
+    connections_.erase(id);
+    released_.erase(id);
+  }
+  void EnterTimeWait(std::uint64_t id, const TcpConnection& connection);
 
   template <typename Handler>
   using Bindings = std::map<Endpoint, std::map<std::uint64_t, Handler>>;
@@ -124,6 +130,7 @@ class NetworkStack final : private env::MessageReceiver {
   std::uint64_t last_id_;
   std::uint16_t last_port_ = 0;
   std::map<std::uint64_t, std::shared_ptr<TcpConnection>> connections_;
+  std::set<std::uint64_t> released_;  // see ReleasePorts
   Bindings<Acceptor> acceptors_;
   Bindings<DatagramReceiver> receivers_;
   std::map<std::uint64_t, RefusalHandler> refusal_handlers_;  // by owner

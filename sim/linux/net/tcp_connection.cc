@@ -231,7 +231,8 @@ void TcpConnection::End(TcpError error) {
   error_ = error;
   unacknowledged_ = {};
   alarm_.Cancel();
-  if (error == TcpError::kNone && closed_first_) stack_->EnterTimeWait(*this);
+  if (error == TcpError::kNone && closed_first_)
+    stack_->EnterTimeWait(id_, *this);
   stack_->Forget(id_);
   Notify();
 }

@@ -588,6 +588,8 @@ absl::Status Supervisor::LaunchMain(NodeId node) {
   if (machine.node.command.empty() && machine.node.arguments.empty()) {
     return absl::OkStatus();
   }
+  // Docker gives each start of a container a new network namespace.
+  if (machine.node.container) machine.network->ReleasePorts();
   return Launch({machine.main_command, node, Command::Role::kMain},
                 machine.node.command);
 }

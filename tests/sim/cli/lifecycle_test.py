@@ -182,7 +182,6 @@ class Recreate(images_test.WithImages):
             self.assertIn(files, self.run_text(0, text + faults(self.RECREATE | {"keep_root": keep_root}), "--log", "node"))
 
     def test_a_cached_address_is_refused(self):
-        # The server sets no SO_REUSEADDR, so the old connections must be gone too.
         said = self.run_text(1, self.stack(self.CACHED) + faults(self.RECREATE), "--ledger", "--log", "node")
         self.assertIn("api got a fresh root and the new address 10.0.128.1", said)
         self.assertIn("/dev/tcp/10.0.0.1/80: Connection refused", said)
@@ -202,10 +201,13 @@ class Recreate(images_test.WithImages):
                 self.api() + guests("test") + command("bash -c ': < /dev/tcp/10.0.0.1/80'"),
                 self.api(environment=["ADVERTISE={ip}"]) + CHECK]
         for text in uses:
-            # The server cannot bind while its old address has connections in TIME_WAIT.
-            text = text.replace("s.bind", "s.setsockopt(1, 2, 1); s.bind")
             self.assertIn("its old address", self.run_text(0, text + faults(self.RECREATE), "--ledger"))
         self.assertIn("the new address", self.run_text(0, self.api(environment=["OTHERS=10.0.0.12 110.0.0.1"]) + CHECK + faults(self.RECREATE), "--ledger"))
+
+    def test_any_start_of_a_container_finds_its_ports_free(self):
+        # The server closes first, and sets no SO_REUSEADDR.
+        proxy = "exec bash -c 'while :; do cat < /dev/tcp/api/80 && >/tmp/progress; sleep 0.3; done'"
+        self.run_text(0, self.stack(proxy) + faults(self.RECREATE | {"do": "crash"}))
 
     def test_it_needs_a_container(self):
         self.assertIn("api has no image", self.run_text(2, guests("api", run=IDLE) + CHECK + faults(self.RECREATE)))
@@ -213,7 +215,7 @@ class Recreate(images_test.WithImages):
 
     def test_generated_faults_find_the_cached_address_and_spare_a_correct_client(self):
         for code, proxy in (1, self.CACHED), (0, self.PROXY.format("api")):
-            text = self.stack(proxy, exclude_faults=["*"]).replace("s.bind", "s.setsockopt(1, 2, 1); s.bind")
+            text = self.stack(proxy, exclude_faults=["*"])
             self.call(code, "fuzz", self.write("s.toml", HEAD + text), "--seeds", "1..16", "-j", "1", "--out", self.results)
 
     def generated(self, text):
