@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "reports/history/exchanges.h"
 #include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 #include "reports/report/figures.h"
@@ -61,8 +62,10 @@ class Errors {
       count(op, history.name(op.error), "refused");
     for (const auto& txn : history.transactions())
       count(txn, history.name(txn.error), "conflict");
-    for (const auto& call : history.exchanges())
-      count(call, history.name(call.error), "refused");
+    for (const auto& call : history.exchanges()) {
+      if (call.ok() || !reports::WasServed(history, call))
+        count(call, history.name(call.error), "refused");
+    }
     for (const auto& scan : history.scans()) count(scan, "", "failed scan");
   }
 

@@ -302,12 +302,14 @@ void FillStories(const JudgedRun& run, RunReport* report) {
               !findings.empty() && findings[0] != violation.anomaly(),
               violation.lost_value(), &story);
   }
+  // The story of key-value operations has its changes of leader already.
+  if (findings.empty() || !findings[0]->exchanges.empty())
+    Insert(reports::LeaderSteps(*report, first.from_ns, first.to_ns), &first);
   report->why = ObservedCause(run);
   if (!findings.empty()) {
     report->what = reports::WhatWasSeen(history, *findings[0], report->clients);
     return;
   }
-  Insert(reports::LeaderSteps(*report, first.from_ns, first.to_ns), &first);
   const std::string summary = Capital(report->failure->summary);
   if (summary != report->headline && violation.Get<Halt>() == nullptr)
     report->what = summary + ".";

@@ -42,7 +42,7 @@ MISTAKES = {
         4, "    waiting.append((stamp[1], request, execute(data, request)))",
         '    if request["type"] != "read":\n        return node.reply(request, **execute(data, request))\n'
         "    waiting.append((stamp[1], request, execute(data, request)))", 1,
-        ["safety/non-linearizable", "pause on", "becomes leader", r"returned `(write|cas)_ok`"]),
+        ["safety/non-linearizable", "is paused", "becomes leader", r"returned `(write|cas)_ok`"]),
     "a read that does not wait": Mistake(
         4, "    stamp[1] += 1\n",
         '    if request["type"] == "read":\n        return node.reply(request, **execute(data, request))\n'
@@ -57,7 +57,7 @@ MISTAKES = {
     "recovery reads only the beginning": Mistake(
         5, "for line in file:", "for line in file.readlines(65536):", 3, ["safety/non-linearizable"]),
     "a silent backup stays": Mistake(
-        4, 'if wanted != config["backups"]:', "if False:", 3, ["expectation/exercise-limits", "EXPECTATION"]),
+        4, 'if wanted != config["backups"]:', "if False:", 3, ["expectation/exercise-limits", "availability too low"]),
     "the service keeps the data": Mistake(
         4, "    stamp[1] += 1\n", '    stamp[1] += 1\n    node.call("lin-kv", "write", lambda _: None, key="data", value=data)\n', 1,
         ["too many writes to services"]),
@@ -66,19 +66,19 @@ MISTAKES = {
     "recovery writes the log anew": Mistake(
         5, "        os.ftruncate(self.file, end)\n",
         '        good = open(path, "rb").read()[:end]\n        os.ftruncate(self.file, 0)\n        os.write(self.file, good)\n', 2,
-        ["safety/non-linearizable", "power-loss on n1"]),
+        ["safety/non-linearizable", "n1 loses power"]),
     "no sync": Mistake(
-        5, "        os.fdatasync(self.file)", "", 0, ["safety/non-linearizable", "power-loss on n1"]),
+        5, "        os.fdatasync(self.file)", "", 0, ["safety/non-linearizable", "n1 loses power"]),
     "no sync of the directory": Mistake(
-        5, "        os.fsync(folder)", "        pass", 0, ["safety/non-linearizable", "power-loss on n1"]),
+        5, "        os.fsync(folder)", "        pass", 0, ["safety/non-linearizable", "n1 loses power"]),
     "no checksum": Mistake(
         5, 'if not line.endswith(b"\\n") or line[:8] != checksum(line[8:-1]):', "if False:", 0,
         ["liveness/halt", "json"]),
     "a torn record stays": Mistake(
-        5, "        os.ftruncate(self.file, end)\n", "", 0, ["safety/non-linearizable", "power-loss on n1"]),
+        5, "        os.ftruncate(self.file, end)\n", "", 0, ["safety/non-linearizable", "n1 loses power"]),
     "a vote that is not synced": Mistake(
         6, "        self.disk.sync()  # before anybody hears of the vote\n", "", 2,
-        ["safety/disagreement", r"the vote of n\d in term \d+ has conflicting values", "power-loss on",
+        ["safety/disagreement", r"the vote of n\d in term \d+ has conflicting values", "loses? power",
          "first incorrect step .* synced before it was announced"]),
     "a vote that is not recovered": Mistake(
         6, 'self.term, self.voted_for = record["term"], record["voted_for"]', 'self.term = record["term"]', 6,
@@ -100,7 +100,7 @@ MISTAKES = {
         ["safety/non-linearizable", "becomes leader", "returned `read_ok", "Rule: a leader responds to a write or a read only"]),
     "entries that are not synced": Mistake(
         6, "        self.disk.sync()  # before the entries count for a majority\n", "", 2,
-        ["safety/disagreement", "the committed entry at index", "power-loss on", "first incorrect step .* the entry synced"]),
+        ["safety/disagreement", "the committed entry at index", "loses? power", "first incorrect step .* the entry synced"]),
     "a late message cuts the log": Mistake(
         6, 'if index > self.last_index() or self.entries[index]["term"] != entry["term"]:', "if True:", 5,
         ["safety/|liveness/halt", "did it delete the later entries", r"Triggering message: .* `append_entries`"]),
