@@ -228,7 +228,12 @@ void Service::AddOutagesOf(const Service& reads) {
     for (; call != calls_.end() && call->call_ns < until; ++call) {
       served |= call->outcome == Outcome::kOk && call->return_ns < until;
     }
-    if (!served) waits.push_back({from, to, Outcome::kUnknown});
+    if (served) continue;
+    // The wait ends with the outage of reads if the next write is served.
+    const bool resumes = call != calls_.end() && call->call_ns >= to &&
+                         call->outcome == Outcome::kOk &&
+                         call->return_ns - call->call_ns <= patience_;
+    waits.push_back({from, to, resumes ? Outcome::kOk : Outcome::kUnknown});
   }
   if (waits.empty()) return;
   waits.insert(waits.end(), calls_.begin(), calls_.end());
