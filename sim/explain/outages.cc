@@ -134,7 +134,20 @@ settings::InputError NeededNodes(const Scenario& scenario, bool reads) {
   return SystemOf(scenario).SinglePointOfFailure(scenario, reads);
 }
 
-void AddLongestOutage(reports::RunReport* report) {
+// "at least " if clients did not see all of the longest outage; otherwise "".
+Slice LowerBoundOf(const RunResult& result, bool reads) {
+  const Streams load(result);
+  const LongestOutage longest = *LongestOutageOf(result, load, reads);
+  const Nanos seen_until =
+      std::max(load.end(), result.liveness.clients_stopped);
+  const Nanos margin = load.all()[longest.stream].service.patience();
+  return longest.time.to_ns >= seen_until ||
+                 longest.blocked > longest.time.length() + margin
+             ? "at least "
+             : "";
+}
+
+void AddLongestOutage(const RunResult& result, reports::RunReport* report) {
   VerdictLine line{LineSign::kNeutral, "longest outage", "", ""};
   const ReportOutage* first = nullptr;
   for (const auto* const longest :
@@ -142,15 +155,16 @@ void AddLongestOutage(reports::RunReport* report) {
     if (!*longest || !(*longest)->unusual) continue;
     const ReportOutage& outage = **longest;
     if (outage.length_ns() >= kLongOutage) line.sign = LineSign::kWarning;
+    absl::StrAppend(&line.text, first == nullptr ? "" : "; ",
+                    LowerBoundOf(result, outage.reads));
     if (first == nullptr) {
       first = &outage;
-      line.text = reports::OutageText(outage);
+      line.text += reports::OutageText(outage);
     } else if (Overlap(*first, outage)) {
-      absl::StrAppend(&line.text, "; ",
-                      reports::ShortDuration(outage.length_ns()), " without ",
-                      outage.calls);
+      absl::StrAppend(&line.text, reports::ShortDuration(outage.length_ns()),
+                      " without ", outage.calls);
     } else {
-      absl::StrAppend(&line.text, "; ", reports::OutageText(outage));
+      line.text += reports::OutageText(outage);
     }
   }
   if (first != nullptr) report->lines.push_back(std::move(line));
@@ -192,7 +206,7 @@ void FillOutages(const RunResult& result, reports::RunReport* report) {
 }
 
 void AddOutageLines(const JudgedRun& run, reports::RunReport* report) {
-  AddLongestOutage(report);
+  AddLongestOutage(run.result, report);
   // The explanation of an outage has these facts already.
   const Violation* const principal = run.verdict.principal();
   const auto kind = principal && UnservedTimeOf(run.result, *principal)

@@ -112,7 +112,7 @@ ReportStep OwnStep(const JudgedRun& run, const RunReport& report) {
     text = absl::StrCat(
         "the limit is missed",
         time.length() == 0
-            ? " over the whole load"
+            ? " when the load ends"
             : " from " + reports::MomentText(time.from_ns) + " until now");
   }
   ReportStep step =

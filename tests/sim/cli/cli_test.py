@@ -145,7 +145,7 @@ class ExitCodes(unittest.TestCase):
     def test_explanations_fit_the_design_and_the_run(self):
         for name, words in (
                 ("gallery/lww-clock-skew", "was lost: no replica kept it"),
-                ("mutants/single_counts_unsynced_self", "was lost: the log continued without it"),
+                ("mutants/single_counts_unsynced_self", "was lost: the leader did not keep it"),
                 ("gallery/async-failover", "was lost: the next leader did not have it"),
                 ("mutants/raft_transfer_never_ends", "though enough nodes were available"),
                 ("mutants/dots_forget_context", "1 value reappeared"),

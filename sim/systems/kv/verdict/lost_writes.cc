@@ -71,7 +71,7 @@ std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
                         !write.place.present() ? "no replica kept it."
                         : LeaderChanged(history, write, until)
                             ? "the next leader did not have it."
-                            : "the log continued without it.");
+                            : "the leader did not keep it.");
   }
   const LedgerEntry* taker = takers.front();
   if (takers.size() > 1) {
