@@ -92,7 +92,9 @@ TEST(Curves, EachOutcomeThatHappenedHasALine) {
 TEST(Curves, AFewOperationsHaveNoCurve) {
   Sketch s;
   s.Put("k", 1, 2);
-  EXPECT_EQ(TextOf(s, WithNodes(3)), "");
+  RunReport run = WithNodes(3);
+  FillLoad(s.history, &run);
+  EXPECT_EQ(CurvesText(run, /*verbose=*/false, {.ascii = true}), "");
 }
 
 TEST(Curves, LagAndDiskNameTheNodeThatHadThePeak) {

@@ -121,7 +121,7 @@ class Command(test_util.InScratch):
     def test_a_design_whose_disks_fill_just_before_the_end_is_refused(self):
         _, data = compare("tests/testdata/cases/disks-fill-up.toml", "--seeds", "1",
                           "--axis", "storage.engine=lsm", "--set", "run.length=6s")
-        self.assertIn("the disks were full", "".join(data["cells"][0]["dead"].values()))
+        self.assertIn("(no space)", "".join(data["cells"][0]["dead"].values()))
 
     def one_run(self, case, *args):
         _, data = compare(f"tests/testdata/cases/{case}.toml", "--seeds", "1",

@@ -46,7 +46,7 @@ class Features(unittest.TestCase):
     def test_the_replay_line_keeps_the_feature(self):
         done = wringer("run", "--swarm", "--feature", "sets", "--seed", "1",
                        "--no-keep", "--set", 'mutants=["dots_revive_elements"]')
-        self.assertIn("fuzz --feature sets --seed 0x1", done.stdout)
+        self.assertIn("fuzz --feature sets --seed 1", done.stdout)
 
     def test_an_unknown_feature_is_refused(self):
         done = wringer("run", "--swarm", "--feature", "set")

@@ -129,7 +129,7 @@ echo kept > new; mv new synced; echo also > /log/synced; sync; echo changed > /e
     def test_faults_find_the_syscalls_on_a_volume(self):
         text = guests("db", image=self.image(Volumes={"/var/db": {}}), run="sleep 0.2; cd /var/db; >new; mv new old; " + IDLE)
         crash = {"when": {"call": "renameat2", "file": "new"}, "do": "crash", "node": "same", "for": "100ms"}
-        self.assertIn("1 fired", self.output(text + faults(crash)))
+        self.assertIn("db crashes", self.output(text + faults(crash)))
 
     def test_an_entry_script_can_change_its_user(self):
         drop = """chown app /data && exec setpriv --reuid=app --regid=app --clear-groups sh -c '

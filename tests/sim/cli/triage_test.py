@@ -474,7 +474,7 @@ class Reports(Triage):
         self.assertIn(f"At {'0.400' if written < 0.4 else '1.500'} s: n1 loses power. Needed fault", text)
         self.assertIn("Other faults may also be enough.", text)
         text = report("log-unsynced,third-start-forgets", power, 'do = "crash"')
-        self.assertRegex(text, r"At 1\.500 s: n1 crashes\. Fault that lost the write")
+        self.assertRegex(text, r"(?s)The crash discarded unsynced data.*At 0\.400 s: n1 loses power\. Needed fault")
 
     def test_an_open_that_truncates_says_so(self):
         crash = 'faults.timeline = [{ at = "1s", do = "crash", node = "n1", for = "10ms" }]'

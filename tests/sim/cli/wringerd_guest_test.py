@@ -13,7 +13,7 @@ class WringerdAsGuest(test_util.InScratch):
     def passes(self, name, *words):
         build = pathlib.Path(test_util.WRINGER).resolve().parents[2]
         done = test_util.wringer("run", f"tests/sim/systems/programs/{name}.toml", "--set", f"variant={build}",
-                             "--out", self.results, *words)
+                             "--out", self.results, "-v", *words)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 

@@ -147,7 +147,7 @@ def traces_lost_values(broken_store):
         pathlib.Path(directory, "s.toml").write_text(library("forgets", "many keys", "middle"), encoding="utf-8")
         done = subprocess.run([broken_store, "sweep", "s.toml", "--seeds", "1..1", "--jsonl"], check=False, cwd=directory,
                               capture_output=True, text=True, env=dict(os.environ, BUG="forgets"))
-    right = '"the value was still in log after the crash"' in done.stdout
+    right = '"fate":"kept"' in done.stdout
     print("ok    library, traces lost values" if right else f"WRONG library, traces lost values: {done.stdout}{done.stderr}")
     return right
 
