@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/suggest.h"
+#include "reports/history/utf8.h"
 #include "sim/cli/terminal.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
@@ -85,7 +86,7 @@ bool AddTraceOptions(const CommonOptions& common, const RunOptionsCli& options,
   const auto print = common.json ? Err : Out;
   run->trace_sink = [window, from, to, print](const sim::TraceLine& line) {
     if ((window && line.in_preload) || line.at < from || line.at > to) return;
-    print(sim::TraceText(line) + "\n");
+    print(reports::PrintableText(sim::TraceText(line)) + "\n");
   };
   return true;
 }
