@@ -67,7 +67,8 @@ test('logs can be searched and filtered, and chosen on the timeline', { skip: no
   assert.equal(await shown('out').count(), all);
   for (const filter of ['only warnings and errors', 'only lines that are new since the first fault']) {
     await page.getByLabel(filter).check();
-    assert.match(await shown('out').innerText(), /checksum mismatch/);
+    assert.match(await shown('out').last().innerText(), /checksum mismatch/);
+    assert.ok(await shown('out').count() < all);
     await page.getByLabel(filter).uncheck();
   }
   assert.equal(await shown('data').count(), 0);

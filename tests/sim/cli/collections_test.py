@@ -104,7 +104,7 @@ class Collections(test_util.InScratch):
         return " ".join((done.stdout + done.stderr).split())
 
     def run_with(self, code, scenario, kind, *more):
-        return self.call(code, "run", scenario, "--no-keep", "--reruns", "0",
+        return self.call(code, "run", scenario, "--no-keep", "--reruns", "0", "-v",
                          "--set", "workload.mix.get=0", "--set", "workload.mix.put=0",
                          "--set", f"workload.mix.{kind}=1", *more)
 

@@ -288,7 +288,7 @@ class Elsewhere(WithImages):
         self.assertIn("truncated", self.call(2, "replay", "cut"))
 
     def test_only_findings_of_programs_are_bundled(self):
-        self.assertIn("has no seed", self.call(2, "bundle", self.tiny))
+        self.assertIn("can be bundled", self.call(2, "bundle", self.tiny))
         self.call(1, "run", os.path.join(test_util.SOURCE, "scenarios/first.toml"), "--seed", "1", *test_util.MUTANT, "--reruns", "0", "--out", self.results)
         self.assertIn("itself", self.call(2, "bundle", self.latest()))
 

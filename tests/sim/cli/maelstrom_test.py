@@ -80,7 +80,7 @@ timeline = [{{ id = "dark", when = {{ event = "write-acked" }}, do = "power-loss
 # course_test.py has the other workloads.
 WORKLOADS = [
     ("-w unique-ids --nemesis crash", "unique_ids.py", "✓ unique ids",
-     ("-{start}-", "-"), r"sent `generate` to (n\d).* crash on \1|crash on.*sent `generate`.*safety/duplicate-id"),
+     ("-{start}-", "-"), r"sent `generate` to (n\d).* \1 crashes|crashes.*sent `generate`.*safety/duplicate-id"),
     (f"-w g-set --recovery 1s {NETWORK}", "g_set.py", "✓ final sets",
      ("node.peers:", "node.peers[:1]:"), r"sent `add element (\d+)`.*does not contain \1\..*safety/lost-ack"),
     (f"-w g-counter --recovery 1s {NETWORK}", "counter.py", "✓ final sums",
@@ -113,7 +113,7 @@ class Maelstrom(test_util.InScratch):
     def test_each_workload_tells_right_from_wrong(self):
         for options, program, passed, edit, failed in WORKLOADS:
             with self.subTest(options):
-                self.assertIn(passed, self.maelstrom(0, SOLUTIONS + program, f"{SMALL} {options}"))
+                self.assertIn(passed, self.maelstrom(0, SOLUTIONS + program, f"{SMALL} {options} -v"))
                 broken = course_mistakes.edited(self.folder, program, *edit)
                 self.assertRegex(self.maelstrom(1, broken, f"{SMALL} {options} --no-keep"), failed)
 
@@ -121,12 +121,12 @@ class Maelstrom(test_util.InScratch):
         local = course_mistakes.edited(self.folder, "txn.py", *LOCAL_STORE)
         said = self.maelstrom(0, local, f"test {SMALL} -w txn-rw-register --concurrency 2n "
                               "--consistency-models read-committed --availability total")
-        self.assertRegex(said, "6 clients.*✓ read committed.*✓ availability")
+        self.assertRegex(said, "6 clients.*✓ availability.*held read committed")
 
     def test_requests_may_be_passed_on_to_a_service(self):
         shutil.copy(course_mistakes.COURSE / "node.py", self.folder)
         proxy = self.write("proxy.py", PROXY)
-        self.assertIn("✓ linearizable", self.maelstrom(0, proxy, f"{SMALL} -w lin-kv --availability total lin-kv"))
+        self.assertIn("✓ linearizable", self.maelstrom(0, proxy, f"{SMALL} -w lin-kv --availability total lin-kv", "-v"))
         self.assertIn("non-linearizable", self.maelstrom(1, proxy, f"{SMALL} -w lin-kv --no-keep lww-kv"))
 
     def test_each_nemesis_has_an_effect(self):
@@ -165,14 +165,14 @@ class Maelstrom(test_util.InScratch):
             '        if request["type"] == "cas":\n            return node.refuse(request, 10, "not yet")\n'
             '        if request["type"] != "read":\n')
         said = self.maelstrom(1, refusing, "-w lin-kv --node-count 1 --time-limit 1 --rate 20 --seed 1 --no-keep")
-        self.assertRegex(said, "liveness/unserved.*n0 responded to `cas` with.*not yet")
+        self.assertRegex(said, "n0 responded to `cas` with.*not yet.*FAIL liveness/unserved")
 
     def test_a_node_must_serve_again_even_if_the_load_saw_too_little_of_it(self):
         judge = f"{test_util.SOURCE}/tests/sim/judge"
         options = f"{judge}/node.py BUG --folder {judge} -w lin-kv --nodes n1,n2,n3 --time-limit 2 --seed 1 --no-keep --reruns 0"
         crash = ("--set", 'faults.timeline=[{ at = "50ms", do = "crash", node = "n3", for = "50ms" }]')
         said = self.maelstrom(1, "/usr/bin/python3", options.replace("BUG", "follower-refuses"), *crash)
-        self.assertRegex(said, "liveness/not-ready.*n3 fails reads; nodes that serve them: [0-2], versus 3 in a run without faults")
+        self.assertRegex(said, "n3 fails reads; nodes that serve them: [0-2], versus 3 in a run without faults.*FAIL liveness/not-ready")
         for bug, words in (("follower-flaky", "n3 fails 50 of 100"), ("follower-slow", "n3 takes 30")):
             self.assertIn(words, self.maelstrom(1, "/usr/bin/python3", options.replace("BUG", bug), *crash))
         self.maelstrom(0, "/usr/bin/python3", options.replace("BUG", "leader-only"), *crash)
@@ -240,7 +240,7 @@ class Maelstrom(test_util.InScratch):
         shutil.copy(course_mistakes.COURSE / "node.py", self.folder)
         program = self.write("bounce.py", BOUNCE)
         options = "-w echo --node-count 2 --time-limit 20 --seed 1 --no-keep"
-        self.assertRegex(self.maelstrom(1, program, options), r"FAIL\s+safety/always: message storm: .* \d{3} messages.*`ball`.*between n0 and n1")
+        self.assertRegex(self.maelstrom(1, program, options), r"message storm: \d{3} messages.*`ball`.*between n0 and n1.*FAIL safety/always")
         self.assertRegex(self.maelstrom(4, program, options, "--set", "run.limits.events=1000"),
                          r"traffic of \d+ messages, \d+ were `ball`, most of them between n0 and n1")
 
@@ -249,7 +249,7 @@ class Maelstrom(test_util.InScratch):
 
     def test_javascript(self):
         self.maelstrom(0, SOLUTIONS + "js/broadcast.js", f"{SMALL} -w broadcast --recovery 2s {NETWORK}")
-        self.assertIn("✓ linearizable", self.maelstrom(0, SOLUTIONS + "js/lin_kv.js", f"{SMALL} -w lin-kv {NETWORK}"))
+        self.assertIn("✓ linearizable", self.maelstrom(0, SOLUTIONS + "js/lin_kv.js", f"{SMALL} -w lin-kv {NETWORK} -v"))
 
     def test_the_figures_of_a_broadcast(self):
         said = self.maelstrom(0, SOLUTIONS + "broadcast.py", f"{SMALL} -w broadcast --latency 100 --recovery 1s",

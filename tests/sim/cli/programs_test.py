@@ -195,7 +195,7 @@ class Failures(WithPrograms):
         change_between_runs()
         self.assertRegex(self.call(3, "replay", "--twice", self.write("s.toml", text)), r"first .* (\w+)\(.* second .* \1\(")
         change_between_runs()
-        self.assertRegex(self.run_text(1, text, "--no-keep"), "NOT DETERMINISTIC")
+        self.assertRegex(self.run_text(1, text, "--reruns", "0"), "NOT DETERMINISTIC")
 
     def test_an_unsupported_call_points_to_the_compatibility_page(self):
         said = self.run_text(2, SHELL + 'run = "ipcmk -Q; sleep 1000"\n', "--no-keep")
@@ -207,10 +207,10 @@ class Failures(WithPrograms):
     def test_a_server_that_does_not_start_again_leaves_its_data_unchecked(self):
         text = pathlib.Path(test_util.SOURCE, FIRST).read_text().replace(
             '"exec python3 /files/server.py', '"mkdir once && exec python3 /files/server.py')
-        said = self.run_text(1, text.replace('"power-loss"', '"crash"'), "--seed", "1", "--no-keep", "--reruns", "0")
+        said = self.run_text(1, text.replace('"power-loss"', '"crash"'), "--seed", "1", "--no-keep", "--reruns", "0", "-v")
         self.assertIn("FAIL liveness/halt", said)
         self.assertIn("· durability not checked", said)
-        self.assertRegex(said, r"longest outage [\d.]+ (s|min[^w]*) without \w+, starting at 1(\.\d)? s")
+        self.assertRegex(said, r"longest outage (at least )?[\d.]+ (s|min[^w]*) without \w+, from 1(\.\d)? s")
 
     def test_compare_runs_variants_under_equal_faults(self):
         said = self.call(0, "compare", POWER, "--axis", "variant=everysec,always", "--seeds", "1", "--json")
@@ -223,7 +223,7 @@ class Clients(WithPrograms):
         self.assertIn("safety/lost-ack", self.call(1, "run", FIRST, "--seed", "1", "--set", "variant=lazy", "--no-keep"))
 
     def test_transactions_get_their_checks(self):
-        self.assertIn("✓ total balance is constant", self.call(0, "run", TRANSACTIONS))
+        self.assertIn("✓ total balance is constant", self.call(0, "run", TRANSACTIONS, "-v"))
         said = self.call(1, "run", TRANSACTIONS, "--set", "variant=open", "--no-keep")
         self.assertRegex(said, "✗ (not [a-z ]*serializable|snapshot isolation violated)")
         self.assertIn("✗ total balance changed", said)
@@ -247,7 +247,7 @@ timeout = "200ms"
 pace = "closed 50ms"
 """
         # It only reads, so there is no verdict.
-        self.assertRegex(self.run_text(4, text), r"operations: \d\d ok, 0 failed, [1-9] outcome unknown")
+        self.assertRegex(self.run_text(4, text, "-v"), r"operations: \d\d ok, 0 failed, [1-9] outcome unknown")
 
     def test_a_wrong_answer_is_shown(self):
         said = self.run_text(2, IDLE + '[client]\nprotocol = "command"\nrun = "read op; echo {}; sleep 9"\n')
@@ -270,7 +270,7 @@ port = 1
 class Scenarios(WithPrograms):
     def test_assertions_of_programs(self):
         said = self.run_text(1, SHELL + 'run = """echo "[info] WRINGER always true a"; echo WRINGER sometimes false b\n'
-                             'sleep 1; echo WRINGER always false c: the reason; sleep 9"""\n', "--no-keep")
+                             'sleep 1; echo WRINGER always false c: the reason; sleep 9"""\n', "--no-keep", "-v")
         for text in "✓ a checked once", "b not reached in this run", "✗ assertion failed: c n1 at 1 s: the reason":
             self.assertIn(text, said)
 
@@ -320,7 +320,7 @@ timeline = [{ id = "f", at = "1500ms", do = "power-loss", node = "n1", for = "10
         self.assertEqual(self.call(0, "replay", "--twice", path), before)
 
     def test_every_fault_has_an_effect(self):
-        said = self.call(0, "run", "tests/sim/systems/programs/every-fault.toml")
+        said = self.call(0, "run", "tests/sim/systems/programs/every-fault.toml", "-v")
         for text in "23 fired, 23 had an effect", "✓ Input/output error", "✓ No space left on device":
             self.assertIn(text, said)
 

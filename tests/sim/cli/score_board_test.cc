@@ -218,9 +218,8 @@ TEST(ScoreText, AFalseAlarmIsShownWithTheCommandThatRepeatsIt) {
   const std::string text = ScoreText(board, {"a=b"}, style);
   EXPECT_NE(text.find("1 of 1 run without a mutant failed\n"),
             std::string::npos);
-  EXPECT_NE(
-      text.find("fuzz --seed 0x9 --set replication.model=raft --set a=b\n"),
-      std::string::npos)
+  EXPECT_NE(text.find("fuzz --seed 9 --set replication.model=raft --set a=b\n"),
+            std::string::npos)
       << text;
 }
 

@@ -97,7 +97,7 @@ class NamedHosts(WithScenarios):
                 table("[workload]", clients=1, pace="closed 50ms") +
                 faults({"at": "200ms", "do": "partition", "sides": [["cache"], ["c1"]], "for": "200ms"}))
         history = self.path("history.jsonl")
-        said = self.run_text(0, text, "--ledger", "--history", history)
+        said = self.run_text(0, text, "-v", "--history", history)
         self.assertIn("cache | c1", said)
         self.assertIn("✓ linearizable", said)
         self.assertIn('"cache"', pathlib.Path(history).read_text())
@@ -288,8 +288,8 @@ class Drivers(WithScenarios):
         said = self.run_text(1, STACK + command("sleep 77 & sleep 5", timeout="2s") +
                              command(NO_ORPHAN, name="no orphan"))
         self.assertIn("timed out after 2s", said)
-        self.assertRegex(said, r'FAIL liveness/in-the-end: command "[^"]+" did not succeed in time')
-        self.assertRegex(said, '✓ "?"no orphan')
+        self.assertRegex(said, r'FAIL liveness/in-the-end: Command "[^"]+" did not succeed in time')
+        self.assertIn('held "no orphan" succeeds', said)
         self.assertIn("in-the-end", self.run_text(1, STACK + command("sleep 100")))
         self.run_text(0, STACK + "".join(command("sleep 100", at=at, name=at, timeout="2min") for at in ("start", "0s", "end")))
 
@@ -342,7 +342,7 @@ class Operations(WithScenarios):
     def log(self, code, load, final="pass"):
         head = "from wringer_client import NoEffect, operation as op\n"
         return self.run_text(code, STACK + file("load.py", head + load) + file("final.py", head + final) +
-                             command("python3 -S /files/load.py", at="0s", name="load") + command("python3 -S /files/final.py"))
+                             command("python3 -S /files/load.py", at="0s", name="load") + command("python3 -S /files/final.py"), "-v")
 
     def test_queue(self):
         load = "for i in 1, 2:\n with op('enqueue', value=i): pass\n"
@@ -393,7 +393,7 @@ class Operations(WithScenarios):
                 faults({"at": "100ms", "do": "crash", "node": "db", "for": "100ms"}))
         for elements in [2], [1, 2]:
             read = self.echo({"type": "invoke", "op": "set-read"}, {"type": "ok", "value": elements})
-            self.assertIn("1 outcome unknown", self.run_text(0, text + command(read)))
+            self.assertIn("1 outcome unknown", self.run_text(0, text + command(read), "-v"))
 
     def test_an_at_least_once_queue(self):
         lines = [{"type": "invoke", "op": "enqueue", "value": 1}, {"type": "ok"}]
@@ -401,7 +401,7 @@ class Operations(WithScenarios):
             lines += [{"type": "invoke", "op": "dequeue"}, {"type": "ok", "value": element}]
         text = STACK + command(self.echo(*lines))
         self.run_text(1, text)
-        self.assertIn("1 duplicate", self.run_text(0, text, "--set", "expect.consistency=eventual"))
+        self.assertIn("1 duplicate", self.run_text(0, text, "--set", "expect.consistency=eventual", "-v"))
 
     def test_an_add_after_the_final_read_is_not_lost(self):
         def add(value):
@@ -457,7 +457,7 @@ os.wait(); os.write(parent, record[40:])
         server = "sleep 0.2; cat /files/r > $ANTITHESIS_SDK_LOCAL_OUTPUT; " + IDLE
         said = self.run_text(0, guests("db", run=server) + CHECK + file("r", self.record("committed", "sometimes")) +
                              faults({"when": {"mark": "committed"}, "do": "crash", "node": "same", "for": "100ms"}))
-        self.assertIn("1 fired", said)
+        self.assertIn("db crashes", said)
 
     def test_an_expensive_setup_does_not_hide_its_assertions(self):
         setup = "for i in $(seq 3000); do echo >> file; done; cat /files/r > $ANTITHESIS_SDK_LOCAL_OUTPUT"

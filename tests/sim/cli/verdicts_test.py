@@ -114,7 +114,7 @@ class Sweeps(unittest.TestCase):
         code, output = self.sweep(data("sweeps/set-switches-swarm-off.toml"), "--swarm", "--seeds", "1..4",
                                   "--set", 'faults.timeline.nap={ at = "100ms", do = "pause", node = "n1", for = "1ms" }')
         self.assertEqual(code, 1, output)
-        self.assertIn("safety/lost-ack", output)
+        self.assertIn("✗ lost-ack-", output)
 
     def test_the_only_copy_is_not_wiped(self):
         for seed in range(1, 31):

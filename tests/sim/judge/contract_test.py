@@ -300,9 +300,9 @@ class Expectations(ContractTest):
         lucky = {"seed": codes.index(0) + 1}
         self.assertEqual(self.call("fuzz", keys | lucky, "--seeds", 12).returncode, 1)
 
-    @unittest.skipIf(SYSTEM != "library", "the rule does not depend on the system")
+    @unittest.skipIf(SYSTEM != "programs", "the rule does not depend on the system")
     def test_a_guarantee_that_no_run_tests_does_not_pass(self):
-        keys = LIGHT_LOAD | {"expect.serves": "with-majority", "run.settle": "1min", "faults.timeline": [PAUSE]}
+        keys = LIGHT_LOAD | {"expect.serves": "with-majority", "run.length": "800ms"}
         done = self.call("run", keys, "--seed", 1)
         self.assertEqual(done.returncode, 4, done.stdout + done.stderr)
         self.assertIn("expect.serves", done.stdout.splitlines()[-1])
