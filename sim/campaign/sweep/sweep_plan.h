@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/settings/diagnostic.h"
+#include "engine/settings/units.h"
 #include "sim/campaign/seed_plan.h"
 #include "sim/campaign/sweep/options.h"
 
