@@ -49,5 +49,5 @@ wringer_test(
   SOURCES render_test.cc
   DEPS reports_render
   LABEL golden)
-add_executable(reports_sample_page viewer/sample_page.cc)
+add_executable(reports_sample_page EXCLUDE_FROM_ALL viewer/sample_page.cc)
 target_link_libraries(reports_sample_page PRIVATE wringer_options reports_render)

@@ -250,6 +250,7 @@ class Test(Machine):
         for words, quick in (([], True), (["-V"], True), (["--all"], False),
                              (["-V", "--all"], False), (["-R", "wal"], False)):
             self.run_script("scripts/test", *words)
+            self.assertIn(" quick_tier\n" if quick else " all\n", self.calls)
             self.assertEqual("-LE ^long$" in self.out, quick, words)
             self.assertNotIn("--all", self.out)
 
