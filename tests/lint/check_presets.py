@@ -43,6 +43,20 @@ def check_wasm(root, folder, findings):
                 findings.add(source, 0, done.stderr[-2000:])
 
 
+def check_default(root, folder, findings):
+    """`cmake -B DIRECTORY` gives the commands of the preset `release`."""
+    found = []
+    for name, words in ("plain", ["-G", "Ninja"]), ("preset", ["--preset", "release"]):
+        build = folder / name
+        subprocess.run(["cmake", *words, "-B", build], cwd=root, capture_output=True, check=True)
+        # Without the name of the compiler, which is c++ or g++.
+        found.append({entry["command"].replace(str(build), "").split(None, 1)[1]
+                      for entry in commands(build).values()})
+    for command in sorted(found[0] ^ found[1])[:1]:
+        findings.add(root / "CMakeLists.txt", 0,
+                     "a build without a preset differs from `release`: " + command)
+
+
 def main():
     root = lint_util.parse_root(__doc__).root
     findings = lint_util.Findings(root)
@@ -60,6 +74,7 @@ def main():
                              + done.stderr[-2000:])
                 return findings.finish("presets")
         check_wasm(root, Path(folder), findings)
+        check_default(root, Path(folder), findings)
     return findings.finish(f"presets {', '.join(names)}")
 
 
