@@ -13,8 +13,9 @@ constexpr std::size_t kColours = 4096 / kCacheLine;
 }  // namespace
 
 StackPool::StackPool(const StackPoolOptions& options) : options_(options) {
-  WR_CHECK(options.stack_bytes % StackPageBytes() == 0);
-  WR_CHECK(options.stack_bytes >= 4 * StackPageBytes());
+  const std::size_t page = StackPageBytes();
+  options_.stack_bytes = ((options.stack_bytes + page - 1) / page | 1) * page;
+  WR_CHECK(options_.stack_bytes > page);
 }
 
 StackPool::~StackPool() {

@@ -52,8 +52,8 @@ struct StackPoolOptions {
   static constexpr std::size_t kStackBytesDefault = 65 * 4096;
 #endif
 
-  // Address space of one stack, including the guard page. A multiple of the
-  // page size.
+  // Address space of one stack, including the guard page. The pool rounds
+  // it up to an odd number of the machine's pages.
   std::size_t stack_bytes = kStackBytesDefault;
   StackReserve* reserve = nullptr;  // null: the pool unmaps its slabs
 };

@@ -363,6 +363,16 @@ survives = false
             self.assertEqual(json_of("run", path, "--seed", seed)[1]["digest"],
                              digest, path)
 
+    def test_the_page_size_changes_no_digest(self):
+        words = "run", SMOKE, "--seed", "5", "--set", "storage.engine=sqlite"
+        usual = json_of(*words)[1]["digest"]
+        for size in 16384, 65536:
+            library = os.path.join(OUT.name, f"pages-{size}.so")
+            subprocess.run(["gcc", "-shared", "-fPIC", "-xc", "-", "-o", library], check=True, text=True, input=(
+                "#include <unistd.h>\nlong __sysconf(int name);\n"
+                f"long sysconf(int name) {{ return name == _SC_PAGESIZE ? {size} : __sysconf(name); }}"))
+            self.assertEqual(json_of(*words, env={"LD_PRELOAD": library})[1]["digest"], usual)
+
 
 class Files(unittest.TestCase):
     """Empty files, cut files and directories are never accepted as histories."""
