@@ -1,6 +1,7 @@
 #include "engine/posix/loop.h"
 
 #include <sys/epoll.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -27,12 +28,13 @@ Nanos Read(clockid_t clock) {
 }
 
 // Linux before 5.11 and some sandboxes have no epoll_pwait2. Then timers fire
-// at the next full millisecond.
+// at the next full millisecond. glibc has no function for it before 2.35.
 int WaitForEvents(int epoll, epoll_event* events, int most, Nanos max_wait) {
   const timespec wait{.tv_sec = max_wait / kSecond,
                       .tv_nsec = max_wait % kSecond};
-  const int count = ::epoll_pwait2(
-      epoll, events, most, max_wait == kForever ? nullptr : &wait, nullptr);
+  const int count =
+      int(::syscall(SYS_epoll_pwait2, epoll, events, most,
+                    max_wait == kForever ? nullptr : &wait, nullptr, 0));
   if (count >= 0 || (errno != ENOSYS && errno != EPERM)) return count;
   const Nanos millis = max_wait / kMillisecond + (max_wait % kMillisecond != 0);
   return ::epoll_wait(

@@ -2,14 +2,17 @@
 
 #include <fcntl.h>
 #include <linux/audit.h>
-#include <linux/fs.h>
 #include <linux/seccomp.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
+// Before glibc 2.36, this header conflicts with sys/mount.h unless it is
+// second. The unity build puts this file together with users of sys/mount.h.
+#include <linux/fs.h>
 
 #include <cerrno>
 #include <csignal>
