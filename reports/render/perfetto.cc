@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <protozero/pbf_writer.hpp>
+#include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -15,36 +16,36 @@ namespace {
 
 // Protobuf field numbers of Perfetto's trace format, one namespace per message.
 namespace trace {
-constexpr protozero::pbf_tag_type kPacket = 1;
+constexpr std::uint32_t kPacket = 1;
 }
 namespace packet {
-constexpr protozero::pbf_tag_type kTimestamp = 8;
-constexpr protozero::pbf_tag_type kSequence = 10;
-constexpr protozero::pbf_tag_type kTrackEvent = 11;
-constexpr protozero::pbf_tag_type kTrackDescriptor = 60;
+constexpr std::uint32_t kTimestamp = 8;
+constexpr std::uint32_t kSequence = 10;
+constexpr std::uint32_t kTrackEvent = 11;
+constexpr std::uint32_t kTrackDescriptor = 60;
 }  // namespace packet
 namespace track {
-constexpr protozero::pbf_tag_type kUuid = 1;
-constexpr protozero::pbf_tag_type kName = 2;
-constexpr protozero::pbf_tag_type kParent = 5;
-constexpr protozero::pbf_tag_type kCounter = 8;
-constexpr protozero::pbf_tag_type kUnitName = 6;  // CounterDescriptor field
+constexpr std::uint32_t kUuid = 1;
+constexpr std::uint32_t kName = 2;
+constexpr std::uint32_t kParent = 5;
+constexpr std::uint32_t kCounter = 8;
+constexpr std::uint32_t kUnitName = 6;  // CounterDescriptor field
 }  // namespace track
 namespace event {
-constexpr protozero::pbf_tag_type kAnnotation = 4;
-constexpr protozero::pbf_tag_type kType = 9;
-constexpr protozero::pbf_tag_type kTrack = 11;
-constexpr protozero::pbf_tag_type kName = 23;
-constexpr protozero::pbf_tag_type kCounterValue = 30;
-constexpr protozero::pbf_tag_type kFlow = 47;
-constexpr protozero::pbf_tag_type kFlowEnd = 48;
+constexpr std::uint32_t kAnnotation = 4;
+constexpr std::uint32_t kType = 9;
+constexpr std::uint32_t kTrack = 11;
+constexpr std::uint32_t kName = 23;
+constexpr std::uint32_t kCounterValue = 30;
+constexpr std::uint32_t kFlow = 47;
+constexpr std::uint32_t kFlowEnd = 48;
 }  // namespace event
 namespace annotation {
-constexpr protozero::pbf_tag_type kText = 6;
-constexpr protozero::pbf_tag_type kName = 10;
+constexpr std::uint32_t kText = 6;
+constexpr std::uint32_t kName = 10;
 }  // namespace annotation
 
-enum EventType : std::int32_t {
+enum EventType : std::uint8_t {
   kBegin = 1,
   kEnd = 2,
   kInstant = 3,
@@ -53,75 +54,107 @@ enum EventType : std::int32_t {
 
 using Notes = std::vector<std::pair<std::string, std::string>>;
 
+// A message in the wire format of Protocol Buffers
+// (protobuf.dev/programming-guides/encoding).
+class Proto {
+ public:
+  // For all integer and enum types but the fixed and zigzag ones.
+  Proto& Integer(std::uint32_t field, std::uint64_t value) {
+    Varint(field << 3 | 0);
+    Varint(value);
+    return *this;
+  }
+  Proto& Fixed64(std::uint32_t field, std::uint64_t value) {
+    Varint(field << 3 | 1);
+    for (int i = 0; i < 8; ++i) bytes_.push_back(char(value >> 8 * i));
+    return *this;
+  }
+  Proto& Text(std::uint32_t field, std::string_view text) {
+    Varint(field << 3 | 2);
+    Varint(text.size());
+    bytes_.append(text);
+    return *this;
+  }
+  Proto& Nested(std::uint32_t field, const Proto& message) {
+    return Text(field, message.bytes_);
+  }
+  std::string Take() { return std::move(bytes_); }
+
+ private:
+  void Varint(std::uint64_t value) {
+    for (; value >= 0x80; value >>= 7) bytes_.push_back(char(value | 0x80));
+    bytes_.push_back(char(value));
+  }
+
+  std::string bytes_;
+};
+
 class Writer {
  public:
   std::uint64_t Track(std::uint64_t parent, const std::string& name,
                       const char* unit = nullptr) {
-    ++tracks_;
-    protozero::pbf_writer packet(trace_, trace::kPacket);
-    packet.add_uint32(packet::kSequence, kOnlySequence);
-    protozero::pbf_writer track(packet, packet::kTrackDescriptor);
-    track.add_uint64(track::kUuid, tracks_);
-    track.add_string(track::kName, name);
-    if (parent != 0) track.add_uint64(track::kParent, parent);
+    Proto track;
+    track.Integer(track::kUuid, ++tracks_).Text(track::kName, name);
+    if (parent != 0) track.Integer(track::kParent, parent);
     if (unit != nullptr) {
-      protozero::pbf_writer counter(track, track::kCounter);
-      counter.add_string(track::kUnitName, unit);
+      track.Nested(track::kCounter, Proto().Text(track::kUnitName, unit));
     }
+    trace_.Nested(trace::kPacket, Proto()
+                                      .Integer(packet::kSequence, kOnlySequence)
+                                      .Nested(packet::kTrackDescriptor, track));
     return tracks_;
   }
 
   void Slice(std::uint64_t track, std::int64_t from_ns, std::int64_t to_ns,
              const std::string& name, const Notes& notes = {}) {
-    Event(track, from_ns, kBegin, [&](protozero::pbf_writer& event) {
-      event.add_string(event::kName, name);
-      for (const auto& [key, value] : notes) {
-        if (value.empty()) continue;
-        protozero::pbf_writer note(event, event::kAnnotation);
-        note.add_string(annotation::kName, key);
-        note.add_string(annotation::kText, value);
-      }
-    });
-    Event(track, std::max(from_ns, to_ns), kEnd, [](protozero::pbf_writer&) {});
+    Proto begin = Event(track, kBegin);
+    begin.Text(event::kName, name);
+    for (const auto& [key, value] : notes) {
+      if (value.empty()) continue;
+      begin.Nested(
+          event::kAnnotation,
+          Proto().Text(annotation::kName, key).Text(annotation::kText, value));
+    }
+    Add(from_ns, begin);
+    Add(std::max(from_ns, to_ns), Event(track, kEnd));
   }
 
   void Count(std::uint64_t track, std::int64_t at_ns, std::int64_t value) {
-    Event(track, at_ns, kCount, [&](protozero::pbf_writer& event) {
-      event.add_int64(event::kCounterValue, value);
-    });
+    Add(at_ns, Event(track, kCount)
+                   .Integer(event::kCounterValue, std::uint64_t(value)));
   }
 
   // `flow` connects the two ends of a message with an arrow.
   void Message(std::uint64_t track, std::int64_t at_ns, const std::string& name,
                std::uint64_t flow, bool arrives) {
-    Event(track, at_ns, kInstant, [&](protozero::pbf_writer& event) {
-      event.add_string(event::kName, name);
-      event.add_fixed64(arrives ? event::kFlowEnd : event::kFlow, flow);
-    });
+    Add(at_ns, Event(track, kInstant)
+                   .Text(event::kName, name)
+                   .Fixed64(arrives ? event::kFlowEnd : event::kFlow, flow));
   }
 
-  std::string Take() { return std::move(bytes_); }
+  std::string Take() { return trace_.Take(); }
 
  private:
   // Perfetto requires a sequence id for each writer; there is only one writer.
   static constexpr std::uint32_t kOnlySequence = 1;
 
-  template <typename Fill>
-  void Event(std::uint64_t track, std::int64_t at_ns, EventType type,
-             const Fill& fill) {
-    protozero::pbf_writer packet(trace_, trace::kPacket);
-    // Boot and preload have negative times, which a trace cannot hold.
-    at_ns = std::max<std::int64_t>(0, at_ns);
-    packet.add_uint64(packet::kTimestamp, static_cast<std::uint64_t>(at_ns));
-    packet.add_uint32(packet::kSequence, kOnlySequence);
-    protozero::pbf_writer event(packet, packet::kTrackEvent);
-    event.add_enum(event::kType, type);
-    event.add_uint64(event::kTrack, track);
-    fill(event);
+  static Proto Event(std::uint64_t track, EventType type) {
+    Proto event;
+    event.Integer(event::kType, type).Integer(event::kTrack, track);
+    return event;
   }
 
-  std::string bytes_;
-  protozero::pbf_writer trace_{bytes_};
+  void Add(std::int64_t at_ns, const Proto& event) {
+    // Boot and preload have negative times, which a trace cannot hold.
+    at_ns = std::max<std::int64_t>(0, at_ns);
+    trace_.Nested(trace::kPacket,
+                  Proto()
+                      .Integer(packet::kTimestamp, std::uint64_t(at_ns))
+                      .Integer(packet::kSequence, kOnlySequence)
+                      .Nested(packet::kTrackEvent, event));
+  }
+
+  Proto trace_;
   std::uint64_t tracks_ = 0;
 };
 

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <map>
-#include <protozero/pbf_reader.hpp>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/strings/match.h"
@@ -109,36 +109,60 @@ struct PerfettoTrack {
   int counts = 0;
 };
 
-void ReadTrack(protozero::pbf_reader track,
+// A field of a message of Protocol Buffers.
+struct ProtoField {
+  std::uint64_t number = 0;
+  std::uint64_t integer = 0;
+  std::string_view bytes;
+};
+
+std::vector<ProtoField> FieldsOf(std::string_view message) {
+  std::size_t at = 0;
+  const auto varint = [&] {
+    std::uint64_t value = 0;
+    for (int shift = 0;; shift += 7) {
+      const auto byte = std::uint8_t(message.at(at++));
+      value |= std::uint64_t{byte & 0x7fu} << shift;
+      if (byte < 0x80) return value;
+    }
+  };
+  std::vector<ProtoField> fields;
+  while (at < message.size()) {
+    const std::uint64_t key = varint();
+    ProtoField& field = fields.emplace_back();
+    field.number = key >> 3;
+    EXPECT_LE(key & 7, 2u) << "an unknown wire type";
+    if ((key & 7) == 0) {
+      field.integer = varint();
+    } else {
+      const std::size_t size = (key & 7) == 1 ? 8 : varint();
+      field.bytes = message.substr(at, size);
+      at += size;
+    }
+  }
+  EXPECT_EQ(at, message.size()) << "a truncated field";
+  return fields;
+}
+
+void ReadTrack(std::string_view track,
                std::map<std::uint64_t, PerfettoTrack>* tracks) {
   std::uint64_t uuid = 0;
   PerfettoTrack read;
-  while (track.next()) {
-    if (track.tag() == 1) {
-      uuid = track.get_uint64();
-    } else if (track.tag() == 2) {
-      read.name = track.get_string();
-    } else if (track.tag() == 5) {
-      read.parent = track.get_uint64();
-    } else {
-      track.skip();
-    }
+  for (const ProtoField& field : FieldsOf(track)) {
+    if (field.number == 1) uuid = field.integer;
+    if (field.number == 2) read.name = field.bytes;
+    if (field.number == 5) read.parent = field.integer;
   }
   (*tracks)[uuid] = read;
 }
 
-void ReadEvent(protozero::pbf_reader event,
+void ReadEvent(std::string_view event,
                std::map<std::uint64_t, PerfettoTrack>* tracks) {
-  std::int32_t type = 0;
+  std::uint64_t type = 0;
   std::uint64_t uuid = 0;
-  while (event.next()) {
-    if (event.tag() == 9) {
-      type = event.get_enum();
-    } else if (event.tag() == 11) {
-      uuid = event.get_uint64();
-    } else {
-      event.skip();
-    }
+  for (const ProtoField& field : FieldsOf(event)) {
+    if (field.number == 9) type = field.integer;
+    if (field.number == 11) uuid = field.integer;
   }
   ASSERT_TRUE(tracks->contains(uuid)) << "an event before its track";
   PerfettoTrack& track = (*tracks)[uuid];
@@ -150,18 +174,13 @@ void ReadEvent(protozero::pbf_reader event,
 
 std::map<std::uint64_t, PerfettoTrack> ReadTrace(const std::string& bytes) {
   std::map<std::uint64_t, PerfettoTrack> tracks;
-  protozero::pbf_reader trace(bytes);
-  while (trace.next(1)) {
-    protozero::pbf_reader packet = trace.get_message();
-    while (packet.next()) {
-      if (packet.tag() == 60) {
-        ReadTrack(packet.get_message(), &tracks);
-      } else if (packet.tag() == 11) {
-        ReadEvent(packet.get_message(), &tracks);
-      } else if (packet.tag() == 8) {
-        EXPECT_GE(packet.get_int64(), 0) << "a time before the start";
-      } else {
-        packet.skip();
+  for (const ProtoField& packet : FieldsOf(bytes)) {
+    EXPECT_EQ(packet.number, 1u);
+    for (const ProtoField& field : FieldsOf(packet.bytes)) {
+      if (field.number == 60) ReadTrack(field.bytes, &tracks);
+      if (field.number == 11) ReadEvent(field.bytes, &tracks);
+      if (field.number == 8) {
+        EXPECT_GE(std::int64_t(field.integer), 0) << "a time before the start";
       }
     }
   }

@@ -25,7 +25,7 @@ BUILD = ("g++ cmake ninja-build pkgconf ccache libabsl-dev libcli11-dev "
          f"libtomlplusplus-dev {BOOST} libxxhash-dev "
          "libisal-dev libmimalloc-dev libzstd-dev libsqlite3-dev libssl-dev "
          "libdw-dev libexpat1-dev libarchive-dev "
-         "libprotozero-dev zlib1g-dev libgtest-dev").split()
+         "zlib1g-dev libgtest-dev").split()
 
 SHIMS = {
     # Knows the packages listed in $STATE/installed.

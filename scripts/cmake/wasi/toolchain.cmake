@@ -23,7 +23,7 @@ get_filename_component(CMAKE_SYSROOT
                        ABSOLUTE)
 file(MAKE_DIRECTORY ${CMAKE_SYSROOT}/include ${CMAKE_SYSROOT}/lib)
 foreach(entry include/wasm32-wasi lib/wasm32-wasi include/absl include/toml++
-              include/xxhash.h include/xxh3.h include/protozero include/zlib.h
+              include/xxhash.h include/xxh3.h include/zlib.h
               include/zconf.h include/zstd.h include/zstd_errors.h)
   file(CREATE_LINK /usr/${entry} ${CMAKE_SYSROOT}/${entry} SYMBOLIC)
 endforeach()
