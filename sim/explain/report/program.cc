@@ -8,6 +8,11 @@
 #include "absl/strings/str_format.h"
 #include "sim/explain/report/build_info.h"
 
+// What these libraries write reaches the simulated disks, so a run depends on
+// their versions. The symbols are weak, because not every program links them.
+extern "C" [[gnu::weak]] const char* sqlite3_libversion();
+extern "C" [[gnu::weak]] const char* ZSTD_versionString();
+
 namespace wringer::sim {
 namespace {
 
@@ -43,8 +48,13 @@ std::string BuildLine() {
   std::string compiler = b.compiler;
   const std::size_t second = compiler.find(' ', compiler.find(' ') + 1);
   if (second != std::string::npos) compiler.resize(second);
-  return absl::StrCat("wringer ", b.version, " (", b.commit, " ", compiler,
-                      ")");
+  std::string line =
+      absl::StrCat("wringer ", b.version, " (", b.commit, " ", compiler);
+  if (sqlite3_libversion != nullptr)
+    absl::StrAppend(&line, ", SQLite ", sqlite3_libversion());
+  if (ZSTD_versionString != nullptr)
+    absl::StrAppend(&line, ", zstd ", ZSTD_versionString());
+  return line + ")";
 }
 
 std::optional<std::uint64_t> ParseSeed(Slice text) {

@@ -2,6 +2,7 @@
 
 Usage: cli_test.py PATH_OF_WRINGER SOURCE_DIR
 """
+import glob
 import json
 import os
 import re
@@ -372,6 +373,18 @@ survives = false
                 "#include <unistd.h>\nlong __sysconf(int name);\n"
                 f"long sysconf(int name) {{ return name == _SC_PAGESIZE ? {size} : __sysconf(name); }}"))
             self.assertEqual(json_of(*words, env={"LD_PRELOAD": library})[1]["digest"], usual)
+
+    def test_replay_names_another_version_of_a_library(self):
+        with tempfile.TemporaryDirectory() as out:
+            wringer("run", ASYNC, "--no-expect", "--reruns", "0", "--out", out)
+            path, = glob.glob(out + "/latest/findings/*/capsule.toml")
+            with open(path, encoding="utf-8") as file:
+                text = file.read()
+            self.assertRegex(text, r"build *= .*, SQLite 3[.\d]+, zstd 1[.\d]+\)")
+            with open(path, "w", encoding="utf-8") as file:
+                file.write(text.replace("SQLite 3", "SQLite 2"))
+            self.assertRegex(wringer("replay", path, "--reruns", "0").stderr,
+                             r"the capsule is from .*SQLite 2.*, this is .*SQLite 3")
 
 
 class Files(unittest.TestCase):
