@@ -26,7 +26,7 @@ if(NOT CMAKE_SYSTEM_NAME STREQUAL Linux OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x
   wringer_library(
     sim_guest
     SOURCES audit.cc coverage.cc other_machines.cc ${python_client_source}
-    HEADERS guests.h host/node_files.h python_client.h
+    HEADERS cpu/model.h guests.h host/node_files.h python_client.h
     DEPS ${front_deps}
     PRIVATE_DEPS absl::strings)
   return()
@@ -39,6 +39,11 @@ target_link_libraries(sim_guest_elsewhere PRIVATE wringer_options ${front_deps})
 wringer_library(
   sim_guest_host
   SOURCES
+    cpu/x86_64/call_names.cc
+    cpu/x86_64/cpuid.cc
+    cpu/x86_64/instructions.cc
+    cpu/x86_64/registers.cc
+    cpu/x86_64/vdso.cc
     host/core_file.cc
     host/elf_file.cc
     host/memory_map.cc
@@ -50,8 +55,8 @@ wringer_library(
     host/storage.cc
     host/tracee.cc
     host/unwinder.cc
-  HEADERS host/descriptor.h host/node_files.h
-  DEPS engine_base sim_tracer absl::statusor
+  HEADERS cpu/cpu.h cpu/model.h host/descriptor.h host/node_files.h
+  DEPS engine_base sim_tracer absl::function_ref absl::statusor
   PRIVATE_DEPS absl::strings PkgConfig::dw)
 
 wringer_library(
@@ -62,7 +67,6 @@ wringer_library(
     disk/data_folder.cc
     disk/volumes.cc
     kernel/breakpoints.cc
-    kernel/call_names.cc
     kernel/call_table.cc
     kernel/closed_files.cc
     kernel/commands.cc

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/hash.h"
 #include "engine/base/random.h"
+#include "sim/linux/cpu/model.h"
 #include "sim/linux/tracer/host_io.h"
 #include "sim/world/core/event.h"
 
@@ -76,28 +77,11 @@ std::vector<std::string> ChangedHostFiles(const std::vector<HostFile>& files,
 
 std::string MachineText() {
   const std::string release = ReadText("/proc/sys/kernel/osrelease");
-  const std::string cpus = ReadText("/proc/cpuinfo");
-  Slice model = "an unknown CPU";
-  for (const Slice line : absl::StrSplit(cpus, '\n')) {
-    if (!absl::StartsWith(line, "model name")) continue;
-    model = line.substr(line.find(':') + 1);
-    break;
-  }
   return absl::StrCat("Linux ", absl::StripAsciiWhitespace(release), ", ",
-                      absl::StripAsciiWhitespace(model));
+                      cpu::VisibleName());
 }
 
-std::vector<std::string> CpuFeatures() {
-  const std::string cpus = ReadText("/proc/cpuinfo");
-  const StringSet words = absl::StrSplit(cpus, absl::ByAnyChar(" \n"));
-  std::vector<std::string> features;
-  for (const char* name :
-       {"adx", "aes", "avx", "avx2", "avx512bw", "avx512f", "avx512vl", "bmi2",
-        "fma", "pclmulqdq", "sha_ni", "sse4_2", "vaes"}) {
-    if (words.contains(name)) features.emplace_back(name);
-  }
-  return features;
-}
+std::vector<std::string> CpuFeatures() { return cpu::VisibleFeatures(); }
 
 void Audit::AddHostFilesOf(const Audit& other) {
   for (const auto paths : {&HostUse::opened, &HostUse::listed,

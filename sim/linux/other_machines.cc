@@ -1,7 +1,11 @@
 // The library on machines whose programs the supervisor cannot run.
+#include "sim/linux/cpu/model.h"
 #include "sim/linux/guests.h"
 
 namespace wringer::sim::guest {
+
+std::string cpu::VisibleName() { return "an unsupported CPU"; }
+std::vector<std::string> cpu::VisibleFeatures() { return {}; }
 
 absl::Status CheckMachine() {
   return absl::UnimplementedError(

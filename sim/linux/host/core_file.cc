@@ -40,10 +40,10 @@ std::string ThreadNotes(const CoreProcess::Thread& thread, int signal) {
   status.pr_pid = thread.id;
   status.pr_cursig = short(signal);
   status.pr_fpvalid = 1;
-  std::memcpy(status.pr_reg, &copy.registers(), sizeof status.pr_reg);
-  // An XSAVE area begins with the legacy floating-point registers.
+  std::memcpy(status.pr_reg, copy.registers().InCoreOrder().data(),
+              sizeof status.pr_reg);
   return absl::StrCat(Note(NT_PRSTATUS, BytesOf(status)),
-                      Note(NT_FPREGSET, copy.VectorRegisters().substr(
+                      Note(NT_FPREGSET, cpu::VectorRegisters(copy.id()).substr(
                                             0, sizeof(elf_fpregset_t))));
 }
 
@@ -125,7 +125,7 @@ Elf64_Ehdr CoreHeader(std::size_t segments) {
   header.e_ident[EI_VERSION] = EV_CURRENT;
   header.e_version = EV_CURRENT;
   header.e_type = ET_CORE;
-  header.e_machine = EM_X86_64;
+  header.e_machine = cpu::kElfMachine;
   header.e_phoff = header.e_ehsize = sizeof header;
   header.e_phentsize = sizeof(Elf64_Phdr);
   header.e_phnum = Elf64_Half(segments);

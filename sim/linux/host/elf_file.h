@@ -1,4 +1,4 @@
-// Finds the functions of an x86-64 ELF file: in its symbol tables, in the table
+// Finds the functions of a 64-bit ELF file: in its symbol tables, in the table
 // that every Go program has, and in the unwind index, which survives `strip`.
 #ifndef WR_SIM_LINUX_HOST_ELF_FILE_H_
 #define WR_SIM_LINUX_HOST_ELF_FILE_H_

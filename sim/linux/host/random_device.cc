@@ -8,15 +8,10 @@ namespace {
 
 constexpr char kRandomDeviceSymbol[] = "_ZNSt13random_device9_M_getvalEv";
 
-// push %rax; mov %rsp, %rdi; mov $4, %esi; xor %edx, %edx; mov $318, %eax;
-// syscall; pop %rax; ret
-constexpr std::uint64_t kCallOfGetrandom[] = {
-    0x0000'04be'e789'4850, 0x0000'013e'b8d2'3100, 0xcccc'cccc'c358'050f};
-
 std::optional<std::uint64_t> FindRandomDevice(const std::string& path) {
   const std::optional<ElfFunction> function =
       FindFunction(path, kRandomDeviceSymbol);
-  if (!function || function->size < sizeof kCallOfGetrandom)
+  if (!function || function->size < cpu::CodeOfRandomFunction().size_bytes())
     return std::nullopt;
   return function->offset;
 }
@@ -33,7 +28,7 @@ void RandomDevicePatcher::Patch(const Sandbox& sandbox, Tracee& tracee,
   }
   if (!known->second || *known->second - mapping.offset >= mapping.size) return;
   std::uint64_t at = mapping.address + *known->second - mapping.offset;
-  for (const std::uint64_t word : kCallOfGetrandom) {
+  for (const std::uint64_t word : cpu::CodeOfRandomFunction()) {
     tracee.Patch(at, word);
     at += sizeof word;
   }

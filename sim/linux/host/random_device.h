@@ -1,8 +1,9 @@
 // Makes std::random_device of libstdc++ deterministic.
 //
-// It executes rdseed or rdrand, which no process can trap. So its function
-// _M_getval is overwritten, in the guest's memory, with a call of getrandom.
-// This needs the symbol: a stripped program with a static libstdc++ has none.
+// Where it sees the real CPU, it executes rdseed or rdrand, which no process
+// can trap. So its function _M_getval is overwritten, in the guest's memory,
+// with a call of getrandom. This needs the symbol: a stripped program with a
+// static libstdc++ has none.
 #ifndef WR_SIM_LINUX_HOST_RANDOM_DEVICE_H_
 #define WR_SIM_LINUX_HOST_RANDOM_DEVICE_H_
 

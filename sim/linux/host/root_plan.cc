@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/linux/cpu/cpu.h"
 #include "sim/linux/host/descriptor.h"
 
 namespace wringer::sim::guest {
@@ -232,14 +233,14 @@ std::string EmptyProgram() {
   file.e_ident[EI_VERSION] = EV_CURRENT;
   file.e_version = EV_CURRENT;
   file.e_type = ET_EXEC;
-  file.e_machine = EM_X86_64;
+  file.e_machine = cpu::kElfMachine;
   file.e_entry = kBase + offsetof(Program, code);
   file.e_phoff = file.e_ehsize = sizeof file;
   file.e_phentsize = sizeof program.segment;
   file.e_phnum = 1;
   program.segment = {PT_LOAD,        PF_R | PF_X,    0,   kBase, kBase,
                      sizeof program, sizeof program, 4096};
-  program.code = 0x0b0f;  // ud2
+  program.code = cpu::kInvalid;
   return {reinterpret_cast<const char*>(&program), sizeof program};
 }
 

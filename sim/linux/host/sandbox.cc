@@ -217,7 +217,7 @@ std::array<Descriptor, 2> AddPipe(Tracee& tracee, const Descriptor& pidfd,
   const auto ends = tracee.Read<std::array<std::uint32_t, 2>>(kScratchAddress);
   std::array<Descriptor, 2> copies = {CopyDescriptor(pidfd, int(ends[0])),
                                       CopyDescriptor(pidfd, int(ends[1]))};
-  if (kept == 1) CallIn(tracee, SYS_dup2, {ends[1], ends[0]});
+  if (kept == 1) CallIn(tracee, SYS_dup3, {ends[1], ends[0]});
   CallIn(tracee, SYS_close, {ends[1]});
   return copies;
 }
@@ -253,6 +253,11 @@ Descriptor OpenProcess(pid_t process) {
 
 Descriptor CopyDescriptor(const Descriptor& pidfd, int number) {
   return Descriptor(::syscall(SYS_pidfd_getfd, pidfd.get(), number, 0));
+}
+
+std::uint64_t AuxiliaryValueForGuests(const Elf64_auxv_t& entry) {
+  return entry.a_type == AT_SYSINFO_EHDR ? kVdsoAddress
+                                         : cpu::AuxiliaryValue(entry);
 }
 
 absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Start(
@@ -329,20 +334,22 @@ Sandbox::~Sandbox() {
 
 void Sandbox::PrepareProgram(Tracee& tracee, Slice random_bytes) {
   tracee.LoadRegisters();
-  const std::uint64_t entry = tracee.registers().rip;
-  const std::uint64_t stack = tracee.registers().rsp;
+  const std::uint64_t entry = tracee.registers().pc();
+  const std::uint64_t stack = tracee.registers().sp();
   // The shared memory is not mapped yet, so borrow the program's first bytes.
-  constexpr std::uint64_t kSyscallOpcode = 0x050f;
   const auto code = tracee.Read<std::uint64_t>(entry);
-  tracee.Patch(entry, kSyscallOpcode);
+  tracee.Patch(entry, cpu::kSyscall);
   const std::uint64_t path = stack - 256;
   tracee.Write(path, kSharedFile);
-  const auto file =
-      std::uint64_t(tracee.Inject(entry, SYS_open, {path, O_RDWR}));
+  const auto file = std::uint64_t(tracee.Inject(
+      entry, SYS_openat, {std::uint64_t(AT_FDCWD), path, O_RDWR}));
   tracee.Inject(entry, SYS_mmap,
                 {kVdsoAddress, kSharedBytes, PROT_READ | PROT_WRITE | PROT_EXEC,
                  MAP_SHARED | MAP_FIXED, file});
   tracee.Inject(entry, SYS_close, {file});
+  for (const cpu::Syscall& call : cpu::CallsAfterExec()) {
+    tracee.Inject(entry, call.number, call.arguments);
+  }
   tracee.Patch(entry, code);
 
   // The stack has argc, the arguments, the environment and the auxiliary
@@ -352,7 +359,8 @@ void Sandbox::PrepareProgram(Tracee& tracee, Slice random_bytes) {
   for (at += 8;; at += sizeof(Elf64_auxv_t)) {
     const auto item = tracee.Read<Elf64_auxv_t>(at);
     if (item.a_type == AT_NULL) break;
-    if (item.a_type == AT_SYSINFO_EHDR) tracee.Write(at + 8, kVdsoAddress);
+    const std::uint64_t value = AuxiliaryValueForGuests(item);
+    if (value != item.a_un.a_val) tracee.Write(at + 8, value);
     if (item.a_type == AT_RANDOM) {
       tracee.WriteBytes(item.a_un.a_val, random_bytes);
     }
@@ -362,7 +370,8 @@ void Sandbox::PrepareProgram(Tracee& tracee, Slice random_bytes) {
 absl::StatusOr<Sandbox::Shell> Sandbox::StartShell(
     const std::string& program, const std::vector<std::string>& words,
     const std::vector<std::string>& environment) {
-  if (const std::int64_t result = CallIn(init_, SYS_fork, {}); result < 0) {
+  if (const std::int64_t result = CallIn(init_, SYS_clone, {SIGCHLD});
+      result < 0) {
     return StartError("start a process", int(-result), "Raise `ulimit -u`");
   }
   Shell shell{Tracee(init_.child())};

@@ -48,6 +48,9 @@ inline std::string MountLabel(const std::string& host_name) {
 Descriptor CopyDescriptor(const Descriptor& pidfd, int number);
 Descriptor OpenProcess(pid_t process);
 
+// What a guest gets in place of this entry of the kernel's auxiliary vector.
+std::uint64_t AuxiliaryValueForGuests(const Elf64_auxv_t& entry);
+
 class Sandbox {
  public:
   // kFailedPrecondition, with a remedy, if the machine does not allow it.
@@ -77,7 +80,8 @@ class Sandbox {
   pid_t host_pid() const { return init_.id(); }
 
   // Call it at the end of a successful execve. Maps the SharedPage, makes our
-  // vDSO the program's, and replaces the 16 bytes of AT_RANDOM.
+  // vDSO the program's, hides the real CPU, and replaces the 16 bytes of
+  // AT_RANDOM.
   static void PrepareProgram(Tracee& tracee, Slice random_bytes);
   SharedPage& page() const { return *page_; }
 

@@ -12,7 +12,8 @@
 
 namespace wringer::sim::guest {
 
-// The code in shared_page.cc knows the offsets of the first three members.
+// The code of the vDSO (cpu::Vdso) knows the offsets of the first three
+// members.
 struct SharedPage {
   Nanos monotonic;  // each reading advances it; see CostOfReadings
   Nanos wall_minus_monotonic;
@@ -22,7 +23,7 @@ struct SharedPage {
   char scratch[256];  // for arguments of the supervisor's calls; always stale
 };
 
-// The code in shared_page.cc also knows the following numbers.
+// That code also knows the following numbers.
 inline constexpr std::int64_t kReadingsPerCall = 100;
 
 // The time that the first `count` clock readings after a trapped call take.

@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/strip.h"
 #include "sim/linux/host/memory_map.h"
 #include "sim/linux/host/shared_page.h"
 #include "sim/linux/tracer/host_io.h"
@@ -48,16 +47,6 @@ bool IsInOurVdso(std::uint64_t address) {
   return address - kVdsoAddress < kVdsoBytes;
 }
 
-// True for `addq` and `incq` on memory, with or without `lock`. They copy
-// nothing of their operand to a register.
-bool IsIncrement(Slice code) {
-  absl::ConsumePrefix(&code, "\xf0");
-  if (code.size() < 3 || (code[0] & 0xf8) != 0x48) return false;
-  const bool adds = (code[2] & 0x38) == 0;  // the extension of the opcode
-  return code[1] == '\x01' ||
-         (adds && (code[1] == '\x83' || code[1] == '\xff'));
-}
-
 // One examination of a stopped thread. It runs the thread from one visit of a
 // breakpoint to the next, and uses mprotect to learn which pages the thread
 // writes and executes. The destructor undoes all of that.
@@ -84,7 +73,7 @@ class LoopProbe {
     kSomethingElse,
   };
 
-  std::uint64_t rip() const { return tracee_.registers().rip; }
+  std::uint64_t pc() const { return tracee_.registers().pc(); }
   bool SetBreakpoint(std::uint64_t address) {
     breakpoint_ = address;
     return tracee_.SetBreakpoint(address);
@@ -132,11 +121,7 @@ LoopProbe::~LoopProbe() {
 
 LoopProbe::Event LoopProbe::Resume(bool steps) {
   if (steps) {
-    // pushf and syscall would show the trap flag to the guest.
-    const std::string code = tracee_.ReadBytes(rip(), 2);
-    if (code.starts_with('\x9c') || code == "\x0f\x05") {
-      return Event::kSomethingElse;
-    }
+    if (!cpu::CanStep(tracee_.NextInstruction())) return Event::kSomethingElse;
     tracee_.Step();
   } else {
     // Until the cycle is proven, the thread may never reach the breakpoint.
@@ -154,13 +139,14 @@ LoopProbe::Event LoopProbe::Resume(bool steps) {
   if (tracee_.stop() == Stop::kExit) tracee_.PostponeCall();
   if (tracee_.stop() != Stop::kSignal) return Event::kSomethingElse;
   const siginfo_t info = tracee_.SignalInfo();
-  if (info.si_signo == SIGTRAP && info.si_code == SI_KERNEL) {
-    user_regs_struct before_int3 = tracee_.registers();
-    --before_int3.rip;
-    tracee_.SetRegisters(before_int3);
+  if (info.si_signo == SIGTRAP) {
+    const std::optional<std::uint64_t> planted = cpu::BreakpointOf(info, pc());
+    if (!planted) return Event::kTrap;
+    cpu::Registers before = tracee_.registers();
+    before.set_pc(*planted);
+    tracee_.SetRegisters(before);
     return Event::kSomethingElse;
   }
-  if (info.si_signo == SIGTRAP) return Event::kTrap;
   fault_ = reinterpret_cast<std::uint64_t>(info.si_addr);
   const bool is_ours = info.si_signo == SIGSEGV &&
                        info.si_code == SEGV_ACCERR &&
@@ -183,16 +169,9 @@ bool LoopProbe::Visit() {
 }
 
 std::string LoopProbe::Registers() const {
-  constexpr std::uint64_t kArithmeticFlags = 0xcd5;
-  user_regs_struct registers = tracee_.registers();
-  registers.eflags &= kArithmeticFlags;
-  // These two depend on the low bits of a counter.
-  constexpr std::uint64_t kParityAndHalfCarry = 0x14;
-  if (!counters_.empty()) registers.eflags &= ~kParityAndHalfCarry;
-  registers.orig_rax = 0;
-  return std::string(reinterpret_cast<const char*>(&registers),
-                     sizeof registers) +
-         tracee_.VectorRegisters();
+  return tracee_.registers().Comparable(
+             /*ignores_low_bits=*/!counters_.empty()) +
+         cpu::VectorRegisters(tracee_.id());
 }
 
 // A page that does not change within the cycle has no effect on the order of
@@ -265,7 +244,7 @@ const Mapping* LoopProbe::RevokedAt(std::uint64_t address) const {
 std::int64_t LoopProbe::FindCycle(std::int64_t register_checks,
                                   std::int64_t state_checks) {
   // Comparing the registers first is cheap, and rules out most computations.
-  if (IsInOurVdso(rip()) || !SetBreakpoint(rip()) ||
+  if (IsInOurVdso(pc()) || !SetBreakpoint(pc()) ||
       FindPeriod(register_checks, [this] { return Registers(); }) == 0) {
     return 0;
   }
@@ -321,19 +300,19 @@ bool LoopProbe::IsOnlyIncremented(std::uint64_t counter) {
     return false;
   }
   for (int steps = 0; steps < kMaxStepsWithCounters; ++steps) {
-    const std::uint64_t instruction = rip();
+    const std::uint64_t instruction = pc();
     if (Resume(/*steps=*/true) != Event::kTrap) break;
     const std::uint64_t before =
         std::exchange(value, tracee_.Read<std::uint64_t>(counter));
     // A change that the watchpoint has missed shows that it does not work.
-    if (tracee_.HitWatchpoint()
-            ? !IsIncrement(tracee_.ReadBytes(instruction, 4)) ||
-                  value - before > kMaxIncrement
-            : value != before) {
+    if (tracee_.HitWatchpoint() ? !cpu::IsIncrement(tracee_.ReadBytes(
+                                      instruction, cpu::kDecodedBytes)) ||
+                                      value - before > kMaxIncrement
+                                : value != before) {
       break;
     }
     // This also removes the watchpoint.
-    if (rip() == breakpoint_ && State() == start) return SetBreakpoint(rip());
+    if (pc() == breakpoint_ && State() == start) return SetBreakpoint(pc());
   }
   return false;
 }
@@ -342,7 +321,7 @@ bool LoopProbe::IsOnlyIncremented(std::uint64_t counter) {
 // executable, and only that page is single-stepped.
 std::optional<std::uint64_t> LoopProbe::FindLowestInstruction() {
   const std::string start = State();
-  std::uint64_t lowest = rip();
+  std::uint64_t lowest = pc();
   if (!Revoke(PROT_EXEC, PageOf(lowest) + kProtectionUnit)) return std::nullopt;
   const auto set_executable = [this](std::uint64_t address, bool executable) {
     const int protection = RevokedAt(address)->protection();
@@ -351,20 +330,20 @@ std::optional<std::uint64_t> LoopProbe::FindLowestInstruction() {
   };
   bool is_open = false;  // the page of `lowest` is executable
   for (std::int64_t stops = 0; stops < kMaxSearchStops; ++stops) {
-    const bool is_inside = PageOf(rip()) == PageOf(lowest);
+    const bool is_inside = PageOf(pc()) == PageOf(lowest);
     if (!is_inside && std::exchange(is_open, false)) {
       set_executable(lowest, false);
     }
     const Event event = Resume(/*steps=*/is_inside);
     if (event == Event::kSomethingElse) break;
-    if (rip() < lowest && !IsInOurVdso(rip())) {
-      if (PageOf(rip()) != PageOf(lowest)) is_open = false;
-      lowest = rip();
+    if (pc() < lowest && !IsInOurVdso(pc())) {
+      if (PageOf(pc()) != PageOf(lowest)) is_open = false;
+      lowest = pc();
     }
     if (event == Event::kOurFault) {
       if (!set_executable(fault_, true)) break;
       is_open |= PageOf(fault_) == PageOf(lowest);
-    } else if (rip() == breakpoint_ && State() == start) {
+    } else if (pc() == breakpoint_ && State() == start) {
       return lowest;
     }
   }

@@ -1,6 +1,5 @@
 #include "sim/linux/host/tracee.h"
 
-#include <elf.h>
 #include <linux/limits.h>
 #include <sched.h>
 #include <sys/ptrace.h>
@@ -24,22 +23,10 @@ namespace {
 // A thread that waits for the CPU or for a disk of the host is not asleep, so a
 // busy machine does not reach this count.
 constexpr int kLooksUntilStuck = 300;
-constexpr std::uint64_t kSyscallBytes = 2;
-constexpr std::uint64_t kNoCall = ~std::uint64_t{0};
-constexpr std::size_t kResultRegister = offsetof(user_regs_struct, rax);
 
 template <typename Address = long, typename Data = long>
 long Ptrace(int request, pid_t thread, Address address = 0, Data data = 0) {
   return ::syscall(SYS_ptrace, request, thread, address, data);
-}
-
-std::size_t DebugRegisterOffset(std::size_t number) {
-  return offsetof(struct user, u_debugreg) + 8 * number;
-}
-
-bool SetDebugRegister(pid_t thread, std::size_t number, std::uint64_t value) {
-  return Ptrace(PTRACE_POKEUSER, thread, DebugRegisterOffset(number), value) ==
-         0;
 }
 
 sigset_t ChildSignal() {
@@ -54,15 +41,6 @@ bool SleepUntilChildChanges(Nanos wait) {
   const sigset_t set = ChildSignal();
   const timespec step{0, wait};
   return ::sigtimedwait(&set, nullptr, &step) > 0;
-}
-
-void SetArguments(const Arguments& arguments, user_regs_struct* registers) {
-  registers->rdi = arguments[0];
-  registers->rsi = arguments[1];
-  registers->rdx = arguments[2];
-  registers->r10 = arguments[3];
-  registers->r8 = arguments[4];
-  registers->r9 = arguments[5];
 }
 
 // The last number in the line of `status` that begins with `name`.
@@ -190,10 +168,7 @@ Tracee::Stop Tracee::Interrupt() {
 }
 
 void Tracee::PassBreakpoint() {
-  constexpr std::uint64_t kResumeFlag = 1 << 16;
-  if ((registers_.eflags & kResumeFlag) != 0) return;
-  registers_.eflags |= kResumeFlag;
-  SetRegisters(registers_);
+  if (registers_.PassHardwareBreakpoint()) registers_.Store(id_);
 }
 
 Tracee::Stop Tracee::Step() {
@@ -211,27 +186,18 @@ Tracee::Stop Tracee::ContinueWithoutCalls() {
 void Tracee::PostponeCall() {
   LoadRegisters();
   RunAs(SYS_getpid, {});
-  Prepare(registers_.rip - kSyscallBytes, call(), arguments());
+  Prepare(registers_.pc() - sizeof cpu::kSyscall, call(), arguments());
 }
 
-// Debug register 0 has the breakpoint, and 1 the watchpoint. Register 7 enables
-// them, and register 6 says which was hit.
 bool Tracee::SetBreakpoint(std::uint64_t address) {
-  if (address == 0) return SetDebugRegister(id_, 7, 0);
-  return SetDebugRegister(id_, 0, address) && SetDebugRegister(id_, 7, 1);
+  return cpu::SetHardwareBreakpoint(id_, address);
 }
 
 bool Tracee::SetWatchpoint(std::uint64_t address) {
-  constexpr std::uint64_t kBothWithAccessesOf8Bytes = 0b1011 << 20 | 0b101;
-  return SetDebugRegister(id_, 1, address) &&
-         SetDebugRegister(id_, 7, kBothWithAccessesOf8Bytes);
+  return cpu::SetWatchpoint(id_, address);
 }
 
-bool Tracee::HitWatchpoint() const {
-  std::uint64_t status = 0;
-  Ptrace(PTRACE_PEEKUSER, id_, DebugRegisterOffset(6), &status);
-  return (status & 0b10) != 0;
-}
+bool Tracee::HitWatchpoint() const { return cpu::HitWatchpoint(id_); }
 
 siginfo_t Tracee::SignalInfo() const {
   siginfo_t info{};
@@ -259,14 +225,9 @@ int Tracee::Reap() {
 
 // ------------------------------------------------------------- syscalls
 
-Arguments Tracee::arguments() const {
-  const user_regs_struct& r = registers_;
-  return {r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9};
-}
-
 std::int64_t Tracee::result() const {
   std::int64_t value = -ESRCH;
-  if (!ended()) Ptrace(PTRACE_PEEKUSER, id_, kResultRegister, &value);
+  if (!ended()) cpu::ReadResult(id_, &value);
   return value;
 }
 
@@ -276,13 +237,13 @@ std::int64_t Tracee::Run() {
 }
 
 std::int64_t Tracee::RunAs(long number, const Arguments& arguments) {
-  user_regs_struct own = registers_;
-  user_regs_struct other = own;
-  other.orig_rax = std::uint64_t(number);
-  SetArguments(arguments, &other);
+  cpu::Registers own = registers_;
+  cpu::Registers other = own;
+  other.SetCall(number);
+  other.SetArguments(arguments);
   SetRegisters(other);
   const std::int64_t value = Run();
-  own.rax = std::uint64_t(value);
+  own.SetResult(value);
   SetRegisters(own);
   return value;
 }
@@ -290,19 +251,19 @@ std::int64_t Tracee::RunAs(long number, const Arguments& arguments) {
 void Tracee::Reenter() {
   const SignalSet mask = SignalMask();
   SetSignalMask(~SignalSet{0});
-  Prepare(registers_.rip - kSyscallBytes, call(), arguments());
+  Prepare(registers_.pc() - sizeof cpu::kSyscall, call(), arguments());
   RunTo(Stop::kEntry, PTRACE_CONT);
   SetSignalMask(mask);
 }
 
 void Tracee::Return(std::int64_t result) {
   if (stop_ == Stop::kEntry) {
-    user_regs_struct skipped = registers_;
-    skipped.orig_rax = kNoCall;
-    skipped.rax = std::uint64_t(result);
-    Ptrace(PTRACE_SETREGS, id_, 0L, &skipped);
+    cpu::Registers skipped = registers_;
+    skipped.SetCall(-1);
+    skipped.SetResult(result);
+    skipped.Store(id_);
   } else if (stop_ == Stop::kExit) {
-    Ptrace(PTRACE_POKEUSER, id_, kResultRegister, result);
+    cpu::WriteResult(id_, result);
   }
 }
 
@@ -332,18 +293,15 @@ std::int64_t Tracee::RunExec(const std::vector<Tracee*>& others) {
 
 void Tracee::Prepare(std::uint64_t instruction, long number,
                      const Arguments& arguments) {
-  user_regs_struct prepared = registers_;
-  prepared.rip = instruction;
-  prepared.rax = std::uint64_t(number);
-  prepared.orig_rax = kNoCall;
-  SetArguments(arguments, &prepared);
+  cpu::Registers prepared = registers_;
+  prepared.PrepareCall(instruction, number, arguments);
   SetRegisters(prepared);
 }
 
 std::int64_t Tracee::Inject(std::uint64_t instruction, long number,
                             const Arguments& arguments) {
   LoadRegisters();
-  const user_regs_struct own = registers_;
+  const cpu::Registers own = registers_;
   const SignalSet mask = SignalMask();
   SetSignalMask(~SignalSet{0});
   Prepare(instruction, number, arguments);
@@ -357,25 +315,15 @@ std::int64_t Tracee::Inject(std::uint64_t instruction, long number,
 
 // -------------------------------------------------------------------- state
 
-void Tracee::LoadRegisters() { Ptrace(PTRACE_GETREGS, id_, 0L, &registers_); }
+void Tracee::LoadRegisters() { registers_.Load(id_); }
 
-void Tracee::SetRegisters(const user_regs_struct& registers) {
+void Tracee::SetRegisters(const cpu::Registers& registers) {
   registers_ = registers;
-  Ptrace(PTRACE_SETREGS, id_, 0L, &registers_);
+  registers_.Store(id_);
 }
 
-std::string Tracee::VectorRegisters() const {
-  std::string area(16 << 10, '\0');  // the layout of XSAVE
-  iovec buffer{area.data(), area.size()};
-  if (Ptrace(PTRACE_GETREGSET, id_, long{NT_X86_XSTATE}, &buffer) != 0) {
-    Ptrace(PTRACE_GETREGSET, id_, long{NT_PRFPREG}, &buffer);
-  }
-  // Context switches change the address of the last x87 instruction, and the
-  // header that says which parts are in use.
-  std::fill(area.begin() + 6, area.begin() + 24, '\0');
-  std::fill(area.begin() + 416, area.begin() + 576, '\0');
-  area.resize(buffer.iov_len);
-  return area;
+std::string Tracee::NextInstruction() const {
+  return ReadBytes(registers_.pc(), cpu::kDecodedBytes);
 }
 
 SignalSet Tracee::SignalMask() const {

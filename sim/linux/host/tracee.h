@@ -8,9 +8,7 @@
 
 #include <signal.h>
 #include <sys/types.h>
-#include <sys/user.h>
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -18,10 +16,9 @@
 
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
+#include "sim/linux/cpu/cpu.h"
 
 namespace wringer::sim::guest {
-
-using Arguments = std::array<std::uint64_t, 6>;
 
 // Bit n - 1 stands for signal n.
 using SignalSet = std::uint64_t;
@@ -109,8 +106,8 @@ class Tracee {
 
   // ---- syscalls; results are as the kernel returns them ----
   // The trapped call. They are valid from kEntry until the next Continue.
-  long call() const { return long(registers_.orig_rax); }
-  Arguments arguments() const;
+  long call() const { return registers_.call(); }
+  Arguments arguments() const { return registers_.arguments(); }
   // From kEntry or kChild to kExit: lets the kernel execute the call.
   std::int64_t Run();
   // Like Run, with another call. The guest gets its registers back.
@@ -142,11 +139,11 @@ class Tracee {
 
   // ---- state ----
   // As of the last kEntry, kSignal or kTrap.
-  const user_regs_struct& registers() const { return registers_; }
-  void SetRegisters(const user_regs_struct& registers);
+  const cpu::Registers& registers() const { return registers_; }
+  void SetRegisters(const cpu::Registers& registers);
   void LoadRegisters();
-  // The floating-point and vector registers, in a form that can be compared.
-  std::string VectorRegisters() const;
+  // The first bytes of the instruction at the pc of registers().
+  std::string NextInstruction() const;
   SignalSet SignalMask() const;
   void SetSignalMask(SignalSet mask);
   ThreadStatus Status() const;
@@ -196,7 +193,7 @@ class Tracee {
   std::optional<int> wait_status_;  // once it is gone
   int looks_asleep_ = 0;
   bool was_stuck_ = false;
-  user_regs_struct registers_{};
+  cpu::Registers registers_{};
 };
 
 }  // namespace wringer::sim::guest

@@ -4,7 +4,6 @@
 #include <sys/mman.h>
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -77,12 +76,10 @@ Unwinder::Unwinder(const Sandbox& sandbox, const Tracee& thread,
           },
       .set_initial_registers =
           [](Dwfl_Thread* out, void* current) {
-            const auto& r = static_cast<Current*>(current)->registers;
-            const Dwarf_Word in_dwarf_order[] = {
-                r.rax, r.rdx, r.rcx, r.rbx, r.rsi, r.rdi, r.rbp, r.rsp, r.r8,
-                r.r9,  r.r10, r.r11, r.r12, r.r13, r.r14, r.r15, r.rip};
-            return dwfl_thread_state_registers(
-                out, 0, std::size(in_dwarf_order), in_dwarf_order);
+            const std::vector<std::uint64_t> values =
+                static_cast<Current*>(current)->registers.InDwarfOrder();
+            return dwfl_thread_state_registers(out, 0, unsigned(values.size()),
+                                               values.data());
           },
       .detach = nullptr,
       .thread_detach = nullptr};
@@ -125,19 +122,20 @@ std::vector<Frame> Unwinder::Stack(const Tracee& thread) {
   Tracee copy = thread;  // the registers that `thread` remembers must stay
   copy.LoadRegisters();
   current_ = {copy.id(), copy.registers()};
-  user_regs_struct& registers = current_.registers;
-  std::vector<Frame> stack = {Describe(registers.rip, false)};
+  const std::uint64_t pc = current_.registers.pc();
+  std::vector<Frame> stack = {Describe(pc, false)};
+  cpu::Registers caller = current_.registers;
+  const std::uint64_t return_address = caller.LeaveFunction(
+      [&](std::uint64_t address) { return copy.Read<std::uint64_t>(address); });
   // In these cases there may be no unwind table, and the frame pointer is still
-  // the caller's, but the return address is on top of the stack.
+  // the caller's.
   const bool has_no_frame =
-      (stack[0].at_entry &&
-       CodeAt(copy.Read<std::uint64_t>(registers.rsp)) != nullptr) ||
-      CodeAt(registers.rip) == nullptr ||
-      registers.rip - kVdsoAddress < kVdsoBytes;
+      (stack[0].at_entry && CodeAt(return_address) != nullptr) ||
+      CodeAt(pc) == nullptr || pc - kVdsoAddress < kVdsoBytes;
   if (has_no_frame) {
-    stack.push_back(Describe(copy.Read<std::uint64_t>(registers.rsp), true));
-    registers.rip = stack.back().address - 1;
-    registers.rsp += 8;
+    stack.push_back(Describe(return_address, true));
+    caller.set_pc(return_address - 1);
+    current_.registers = caller;
   }
   RawFrames raw;
   dwfl_getthread_frames(dwfl_, copy.id(), AddFrame, &raw);

@@ -53,7 +53,7 @@ class Unwinder {
   Dwfl* const dwfl_;
   struct Current {  // the thread that libdw is unwinding
     pid_t id = 0;
-    user_regs_struct registers{};
+    cpu::Registers registers{};
   } current_;
   StringMap<const SymbolTable*> tables_;  // by path
 };

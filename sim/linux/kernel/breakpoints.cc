@@ -4,6 +4,7 @@
 #include <sys/syscall.h>
 
 #include <algorithm>
+#include <cstring>
 #include <map>
 #include <utility>
 
@@ -15,7 +16,6 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr char kInt3 = '\xcc';
 constexpr SignalSet kTrap = SignalBit(SIGTRAP);
 // A stripped program with fewer functions is taken for a tool such as mv.
 constexpr std::size_t kMinStrippedFunctions = 1000;
@@ -74,10 +74,18 @@ std::map<std::uint64_t, std::vector<std::string>> WatchedNames(
   return names;
 }
 
-// A single step over pushf or syscall would show the trap flag to the guest.
-bool CanReplace(Slice code) {
-  return !code.empty() && code[0] != kInt3 && code[0] != '\x9c' &&
-         !absl::StartsWith(code, "\x0f\x05");
+// Puts a breakpoint at `at`, and returns what was there. Does nothing if the
+// guest would notice a step over that instruction.
+std::optional<cpu::CodeUnit> Replace(std::string* code, std::uint64_t at) {
+  cpu::CodeUnit original = 0;
+  if (at >= code->size() || code->size() - at < sizeof original)
+    return std::nullopt;
+  std::memcpy(&original, code->data() + at, sizeof original);
+  if (original == cpu::kBreakpoint || !cpu::CanStep(Slice(*code).substr(at))) {
+    return std::nullopt;
+  }
+  std::memcpy(code->data() + at, &cpu::kBreakpoint, sizeof original);
+  return original;
 }
 
 // Go's FIPS 140 module can verify a checksum of its own code.
@@ -85,10 +93,11 @@ bool ChecksItself(const ElfFunction& function) {
   return function.is_go && absl::StrContains(function.name, "fips");
 }
 
-void SetByte(Tracee& tracee, std::uint64_t address, char byte) {
+void SetCode(Tracee& tracee, std::uint64_t address, cpu::CodeUnit code) {
   const std::uint64_t aligned = address / 8 * 8;
   auto word = tracee.Read<std::uint64_t>(aligned);
-  reinterpret_cast<char*>(&word)[address - aligned] = byte;
+  std::memcpy(reinterpret_cast<char*>(&word) + (address - aligned), &code,
+              sizeof code);
   tracee.Patch(aligned, word);
 }
 
@@ -147,12 +156,10 @@ void PlantBreakpoints(Thread& thread, const CodeMapping& mapping) {
     const auto names = watched.find(function.offset);
     const bool is_new =
         coverage != nullptr && !coverage->reached(i) && !ChecksItself(function);
-    if ((!is_new && names == watched.end()) || at >= code.size() ||
-        !CanReplace(Slice(code).substr(at))) {
-      continue;
-    }
-    planted->push_back(
-        {mapping.address + at, std::exchange(code[at], kInt3), coverage, i});
+    if (!is_new && names == watched.end()) continue;
+    const std::optional<cpu::CodeUnit> original = Replace(&code, at);
+    if (!original) continue;
+    planted->push_back({mapping.address + at, *original, coverage, i});
     if (names != watched.end()) planted->back().watched = names->second;
   }
   if (planted->empty()) return;
@@ -165,19 +172,24 @@ void PlantBreakpoints(Thread& thread, const CodeMapping& mapping) {
                off_t(mapping.address)) == ssize_t(code.size())) {
     return;
   }
-  for (const Breakpoint& one : *planted) SetByte(tracee, one.address, kInt3);
+  for (const Breakpoint& one : *planted)
+    SetCode(tracee, one.address, cpu::kBreakpoint);
 }
 
 const Breakpoint* TakeBreakpoint(Thread& thread) {
   Tracee& tracee = thread.tracee;
   if (tracee.signal() != SIGTRAP) return nullptr;
-  user_regs_struct registers = tracee.registers();
-  const Breakpoint* const hit = FindBreakpoint(thread.process, --registers.rip);
-  if (hit == nullptr || tracee.SignalInfo().si_code != SI_KERNEL) {
+  cpu::Registers registers = tracee.registers();
+  const std::optional<std::uint64_t> address =
+      cpu::BreakpointOf(tracee.SignalInfo(), registers.pc());
+  const Breakpoint* const hit =
+      address ? FindBreakpoint(thread.process, *address) : nullptr;
+  if (hit == nullptr) {
     std::optional<SignalAction>& action = thread.process.trap_action;
     if (action && (action->flags & SA_RESETHAND) != 0) action.reset();
     return nullptr;
   }
+  registers.set_pc(*address);
   tracee.SetRegisters(registers);
   UndoForcedTrap(thread);
   if (hit->coverage != nullptr) hit->coverage->Reach(hit->function);
@@ -191,8 +203,9 @@ void RemoveBreakpoint(Thread& thread, const Breakpoint& breakpoint) {
        FindBreakpoint(*process, breakpoint.address) == &breakpoint;
        process = process->parent) {
     Tracee& tracee = process->threads.front()->tracee;
-    if (tracee.Read<char>(breakpoint.address) != kInt3) continue;
-    SetByte(tracee, breakpoint.address, breakpoint.original);
+    if (tracee.Read<cpu::CodeUnit>(breakpoint.address) != cpu::kBreakpoint)
+      continue;
+    SetCode(tracee, breakpoint.address, breakpoint.original);
   }
 }
 
@@ -203,13 +216,13 @@ bool StepOverBreakpoint(Thread& thread, const Breakpoint& breakpoint) {
   const SignalSet mask = tracee.SignalMask();
   // No handler may run while the breakpoint is gone.
   tracee.SetSignalMask((mask | ~kFaults) & ~kTrap);
-  SetByte(tracee, breakpoint.address, breakpoint.original);
+  SetCode(tracee, breakpoint.address, breakpoint.original);
   // An interrupt of the SpinWatch may still be pending.
   while (tracee.Step() == Tracee::Stop::kTrap &&
-         tracee.registers().rip == breakpoint.address) {
+         tracee.registers().pc() == breakpoint.address) {
   }
   if (tracee.ended()) return false;
-  SetByte(tracee, breakpoint.address, kInt3);
+  SetCode(tracee, breakpoint.address, cpu::kBreakpoint);
   const bool stepped =
       tracee.stop() == Tracee::Stop::kSignal && tracee.signal() == SIGTRAP;
   const std::optional<SignalAction>& action = thread.process.trap_action;

@@ -1,5 +1,5 @@
 // Breakpoints at function entries, for coverage and for faults that wait for a
-// function. Each is an int3 instruction in the process's private copy of the
+// function. Each is a cpu::kBreakpoint in the process's private copy of the
 // code. A hit takes no simulated time and no random draw, and its SIGTRAP never
 // reaches the guest, so the run is the same with and without breakpoints.
 #ifndef WR_SIM_LINUX_KERNEL_BREAKPOINTS_H_
@@ -18,7 +18,7 @@ struct Thread;
 
 struct Breakpoint {
   std::uint64_t address = 0;
-  char original = 0;                    // the byte that int3 has replaced
+  cpu::CodeUnit original = 0;           // what it has replaced
   ProgramCoverage* coverage = nullptr;  // null: it does not count
   std::size_t function = 0;             // its number there
   // The names of the function for which GuestOptions::watches_function held.

@@ -1,6 +1,5 @@
 #include "sim/linux/kernel/call_table.h"
 
-#include <linux/audit.h>
 #include <linux/seccomp.h>
 
 #include <cerrno>
@@ -24,6 +23,22 @@ sock_filter FilterSkipUnless(std::uint32_t value, std::size_t instructions) {
 }
 
 }  // namespace
+
+std::vector<long> KnownCalls() {
+  const std::vector<std::string> names = cpu::CallNames();
+  std::vector<long> numbers;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (!names[i].empty()) numbers.push_back(long(i));
+  }
+  return numbers;
+}
+
+const char* CallName(long number) {
+  static const std::vector<std::string> names = cpu::CallNames();
+  const auto index = std::size_t(number);
+  const bool known = index < names.size() && !names[index].empty();
+  return known ? names[index].c_str() : "an unknown syscall";
+}
 
 CallTable::Row& CallTable::Add(long number, Support support) {
   Row& row = rows_[std::size_t(number)];
@@ -91,7 +106,7 @@ std::vector<sock_filter> CallTable::MakeFilter(bool traps_all) const {
   // The numbers of 32-bit calls mean other calls, so these end the process.
   std::vector<sock_filter> filter = {
       FilterLoad(offsetof(seccomp_data, arch)),
-      {BPF_JMP | BPF_JEQ | BPF_K, 1, 0, AUDIT_ARCH_X86_64},
+      {BPF_JMP | BPF_JEQ | BPF_K, 1, 0, cpu::kAuditArchitecture},
       FilterReturn(SECCOMP_RET_KILL_PROCESS),
       FilterLoad(offsetof(seccomp_data, nr))};
   for (std::uint32_t number = 0; number < rows_.size(); ++number) {

@@ -39,7 +39,7 @@ struct Outcome {
 
 // "openat".
 const char* CallName(long number);
-// The numbers of all x86-64 syscalls that CallName knows, ascending.
+// The numbers of all syscalls that CallName knows, ascending.
 std::vector<long> KnownCalls();
 
 // How closely a syscall, socket option, message flag or ioctl matches

@@ -101,10 +101,8 @@ std::int64_t InstallDescriptor(Thread& thread, const Descriptor& file) {
 void SetArguments(Thread& thread, const Arguments& arguments) {
   thread.call.arguments = arguments;
   thread.tracee.LoadRegisters();
-  user_regs_struct registers = thread.tracee.registers();
-  registers.rdi = arguments[0];
-  registers.rsi = arguments[1];
-  registers.rdx = arguments[2];
+  cpu::Registers registers = thread.tracee.registers();
+  registers.SetArguments(arguments);
   thread.tracee.SetRegisters(registers);
 }
 

@@ -228,7 +228,8 @@ void BusySampler::Look(Thread& thread) {
     return;
   }
   // On a busy host, the thread may not even have returned from its syscall.
-  if (tracee.ReadBytes(tracee.registers().rip - 2, 2) == "\x0f\x05") return;
+  const std::uint64_t before = tracee.registers().pc() - sizeof cpu::kSyscall;
+  if (tracee.Read<cpu::SyscallCode>(before) == cpu::kSyscall) return;
   const std::vector<Frame> stack = StackOf(thread);
   // Go's runtime works on stacks of its own, which do not lead to the cause.
   const bool is_go_runtime = std::ranges::all_of(stack, [](const Frame& frame) {

@@ -20,8 +20,8 @@ constexpr std::uint64_t kCallsPerTurn = 16;  // on average
 // A waiting loop sleeps for the first time, then twice as long, and so on.
 constexpr Nanos kFirstSpinSleep = kMillisecond;
 constexpr Nanos kLongestSpinSleep = 64 * kMillisecond;
-// A loop through a watched function hides from the SpinWatch, so its turn ends
-// after this many entries without a trapped call.
+// A loop through a watched function or an emulated instruction hides from the
+// SpinWatch, so its turn ends after this many entries without a trapped call.
 constexpr int kEntriesPerTurn = 1000;
 
 bool Truncates(const Thread& thread) {
@@ -312,12 +312,17 @@ bool Kernel::PassSignalStop(Thread& thread, int* entries) {
   if (const Breakpoint* const breakpoint = TakeBreakpoint(thread)) {
     return PassBreakpoint(thread, *breakpoint, entries);
   }
-  if (!EmulateTimeStampCounter(thread)) {
+  using Kind = cpu::Emulator::Kind;
+  const Kind kind = EmulateInstruction(thread);
+  const bool is_clock = kind == Kind::kClock;
+  if (kind == Kind::kOther) {
     Resume(thread, SignalToDeliver(thread));
-  } else if (clock_.HasReadingsLeft()) {
+  } else if (is_clock ? clock_.HasReadingsLeft()
+                      : ++*entries < kEntriesPerTurn) {
     Resume(thread);
   } else {
-    Charge(thread, clock_.Collect());
+    Charge(thread,
+           clock_.Collect() + (is_clock ? 0 : kEntriesPerTurn * kCallCost));
     runnable_.push_back(&thread);
     return false;
   }

@@ -4,13 +4,10 @@
 
 #include <cstring>
 
-#include "absl/strings/match.h"
 #include "sim/linux/kernel/kernel.h"
 
 namespace wringer::sim::guest {
 namespace {
-
-constexpr std::uint64_t kCyclesPerNanosecond = 3;
 
 // If SIGSEGV was blocked, the kernel has unblocked it and removed its handler.
 // A thread that blocks it also blocks others, so the mask shows whether to
@@ -56,23 +53,18 @@ void RestoreSignalAction(Thread& thread, int signal,
       {std::uint64_t(signal), kScratchAddress, 0, sizeof(SignalSet)});
 }
 
-bool EmulateTimeStampCounter(Thread& thread) {
+cpu::Emulator::Kind EmulateInstruction(Thread& thread) {
+  using Kind = cpu::Emulator::Kind;
   Tracee& tracee = thread.tracee;
-  if (tracee.signal() != SIGSEGV) return false;
-  user_regs_struct registers = tracee.registers();
-  const std::string code = tracee.ReadBytes(registers.rip, 3);
-  const bool with_cpu = code == "\x0f\x01\xf9";
-  if (!with_cpu && !absl::StartsWith(code, "\x0f\x31")) return false;
-  const std::uint64_t cycles =
-      kCyclesPerNanosecond *
-      std::uint64_t(thread.kernel.clocks().ReadForGuest());
-  registers.rax = cycles & 0xffff'ffff;
-  registers.rdx = cycles >> 32;
-  if (with_cpu) registers.rcx = 0;
-  registers.rip += with_cpu ? 3 : 2;
+  if (tracee.signal() != SIGSEGV) return Kind::kOther;
+  cpu::Registers registers = tracee.registers();
+  const Kind kind = cpu::Emulator::Execute(
+      tracee.NextInstruction(),
+      [&] { return thread.kernel.clocks().ReadForGuest(); }, &registers);
+  if (kind == Kind::kOther) return kind;
   tracee.SetRegisters(registers);
   UndoForcedSignal(thread);
-  return true;
+  return kind;
 }
 
 int SignalToDeliver(Thread& thread) {

@@ -10,10 +10,9 @@ namespace wringer::sim::guest {
 void RestoreSignalAction(Thread& thread, int signal,
                          const SignalAction& action);
 
-// Guests may not execute rdtsc and rdtscp, because these tell the real time. If
-// the signal is the SIGSEGV of such an instruction, executes it on the
-// simulated clock, and returns true.
-bool EmulateTimeStampCounter(Thread& thread);
+// Guests may not execute instructions that tell the real time or describe the
+// real CPU. If the signal is the SIGSEGV of such an instruction, executes it.
+cpu::Emulator::Kind EmulateInstruction(Thread& thread);
 
 // Removes facts of the host and traces of the supervisor from a signal that a
 // guest is about to see.

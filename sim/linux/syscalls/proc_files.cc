@@ -216,15 +216,13 @@ class ProcessFiles {
     return text;
   }
 
-  // The kernel's copy has the address of the host's vDSO.
+  // The kernel's copy describes the host.
   std::string AuxiliaryVector() const {
     std::string bytes = Real("auxv");
     for (std::size_t at = 0; at + sizeof(Elf64_auxv_t) <= bytes.size();
          at += sizeof(Elf64_auxv_t)) {
-      if (FromBytes<std::uint64_t>(Slice(bytes).substr(at)) ==
-          AT_SYSINFO_EHDR) {
-        bytes.replace(at + 8, 8, BytesOf(kVdsoAddress));
-      }
+      const auto entry = FromBytes<Elf64_auxv_t>(Slice(bytes).substr(at));
+      bytes.replace(at + 8, 8, BytesOf(AuxiliaryValueForGuests(entry)));
     }
     return bytes;
   }
@@ -254,8 +252,9 @@ Outcome OpenText(Thread& thread, const std::string& text, int flags) {
     return -ENOMEM;
   std::strcpy(sandbox.page().scratch, path.c_str());
   const std::int64_t result = thread.tracee.RunAs(
-      SYS_open, {kScratchAddress,
-                 std::uint64_t(flags & (O_ACCMODE | O_CLOEXEC | O_DIRECTORY))});
+      SYS_openat,
+      {std::uint64_t(AT_FDCWD), kScratchAddress,
+       std::uint64_t(flags & (O_ACCMODE | O_CLOEXEC | O_DIRECTORY))});
   sandbox.Remove(path);
   return result;
 }

@@ -136,9 +136,8 @@ Outcome Execute(Thread& thread) {
   process.breakpoints.clear();
   process.program = std::string(
       absl::StripAsciiWhitespace(ReadText(thread.tracee.ProcPath("comm"))));
-  constexpr std::uint64_t kCodeSegmentOf64Bits = 0x33;
   thread.tracee.LoadRegisters();
-  if (thread.tracee.registers().cs != kCodeSegmentOf64Bits) {
+  if (!thread.tracee.registers().Is64Bit()) {
     kernel.Report(process, "a 32-bit program");
     kernel.Signal(process, SIGKILL);
     return 0;

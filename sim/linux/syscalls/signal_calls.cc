@@ -172,7 +172,7 @@ Outcome SendSignal(Thread& thread) {
   return 0;
 }
 
-// EmulateTimeStampCounter may have to restore this action.
+// EmulateInstruction may have to restore this action.
 Outcome SetSegvAction(Thread& thread) {
   if (thread.arg(1) == 0) return Outcome::Pass();
   const auto action = thread.tracee.Read<SignalAction>(thread.arg(1));

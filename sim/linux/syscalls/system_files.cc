@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "sim/linux/cpu/model.h"
 #include "sim/linux/syscalls/calls.h"
 #include "sim/linux/syscalls/internet_socket.h"
 #include "sim/linux/syscalls/network_interfaces.h"
@@ -14,18 +15,7 @@
 namespace wringer::sim::guest {
 namespace {
 
-// The flags are those of x86-64-v2, whatever else the host's CPU has.
-constexpr char kCpuInfo[] =
-    "processor\t: 0\nvendor_id\t: Wringer\ncpu family\t: 6\nmodel\t\t: 1\n"
-    "model name\t: Simulated CPU @ 3.00GHz\nstepping\t: 1\n"
-    "cpu MHz\t\t: 3000.000\ncache size\t: 1024 KB\nphysical id\t: 0\n"
-    "siblings\t: 1\ncore id\t\t: 0\ncpu cores\t: 1\n"
-    "flags\t\t: fpu tsc cx8 cmov mmx fxsr sse sse2 syscall lm pni ssse3 cx16 "
-    "sse4_1 sse4_2 popcnt lahf_lm hypervisor\n"
-    "bogomips\t: 6000.00\nclflush size\t: 64\ncache_alignment\t: 64\n\n";
-
 constexpr std::pair<const char*, const char*> kConstantFiles[] = {
-    {"/proc/cpuinfo", kCpuInfo},
     {"/proc/cmdline", "root=/dev/vda ro\n"},
     {"/proc/loadavg", "0.00 0.00 0.00 1/1 1\n"},
     {"/proc/filesystems", "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\n\text4\n"},
@@ -224,6 +214,7 @@ std::string MountTable(bool detailed) {
 StringMap<std::string> SystemFiles(const MachineIdentity& identity,
                                    const NetworkStack& network) {
   StringMap<std::string> files;
+  files["/proc/cpuinfo"] = cpu::CpuInfoText();
   for (const auto& [path, text] : kConstantFiles) files[path] = text;
   for (const auto& [path, generate] : kChangingFiles) files[path] = "";
   AddInterfaceFiles(network, &files);

@@ -5,6 +5,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -12,7 +13,7 @@ import tomllib
 import unittest
 
 import test_util
-from services_test import CHECK, IDLE, WithScenarios, command, faults, file, guests
+from services_test import CHECK, HEAD, IDLE, WithScenarios, command, faults, file, guests
 
 
 class Clocks(WithScenarios):
@@ -32,6 +33,74 @@ for earlier_readings in range(15):
     assert 0 < time.monotonic_ns() - last < 2000, "the supervisor disagrees with the vDSO"
 """
         self.run_text(0, guests("app", run=IDLE) + file("loop.py", loop) + command("python3 -S /files/loop.py", node="app"))
+
+
+@unittest.skipUnless("cpuid_fault" in pathlib.Path("/proc/cpuinfo").read_text(),
+                     "this CPU cannot trap CPUID; use one with cpuid_fault in /proc/cpuinfo")
+class Processor(WithScenarios):
+    PROGRAM = r"""#include <cpuid.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/auxv.h>
+#include <sys/wait.h>
+#include <unistd.h>
+unsigned a, b, c, d;
+volatile int done;
+void* identify(void* who) {
+  __cpuid(1, a, b, c, d);
+  printf("%s: model %x core %u rdrand %u", (char*)who, a, b >> 24, c >> 30 & 1);
+  __cpuid_count(7, 0, a, b, c, d);
+  printf(" rtm %u avx512 %u rdseed %u\n", b >> 11 & 1, b >> 16 & 1, b >> 18 & 1);
+  done = 1;
+  return 0;
+}
+void* later(void* who) { usleep(1500); return identify(who); }
+void ignore(int unused) {}
+int main(void) {
+  setbuf(stdout, 0);
+  pthread_t thread;
+  pthread_create(&thread, 0, later, "thread");
+  for (unsigned r[4]; !done;) __asm__ volatile("cpuid" : "=a"(r[0]), "=b"(r[1]), "=c"(r[2]), "=d"(r[3]) : "a"(0));
+  if (fork() == 0) return identify("child") != 0;
+  wait(0);
+  signal(SIGSEGV, ignore);
+  sigset_t mask;
+  sigfillset(&mask);
+  sigprocmask(SIG_BLOCK, &mask, 0);
+  identify("blocked");
+  sigprocmask(SIG_BLOCK, 0, &mask);
+  printf("SIGSEGV kept %d\n", sigismember(&mask, SIGSEGV) && signal(SIGSEGV, SIG_DFL) == ignore);
+  printf("caches %ld %ld, hwcap2 %lu\n", sysconf(_SC_LEVEL1_DCACHE_SIZE), sysconf(_SC_LEVEL3_CACHE_SIZE), getauxval(AT_HWCAP2));
+  unsigned long all = 0;
+  for (unsigned i = 0; i < 64 * 64; ++i) {
+    __cpuid_count(i % 32 | (i & 32) << 26, i / 64, a, b, c, d);
+    all = (((all * 31 + a) * 31 + b) * 31 + c) * 31 + d;
+  }
+  printf("all leaves %lx\n", all);
+}
+"""
+
+    def test_guests_see_one_cpu_on_every_core(self):
+        os.mkdir(self.path("bin"))
+        subprocess.run(["gcc", "-pthread", self.write("cpu.c", self.PROGRAM), "-o", self.path("bin/cpu")], check=True)
+        scenario = self.write("s.toml", HEAD + guests("app", folders=["bin"], run="/project/bin/cpu; " + IDLE) + CHECK)
+        cores, seen = os.sched_getaffinity(0), set()
+        self.addCleanup(os.sched_setaffinity, 0, cores)
+        for core in min(cores), max(cores):
+            os.sched_setaffinity(0, {core})
+            said = self.call(0, "run", scenario, "--seed", "1", "--log", "node")
+            for who in "thread", "child", "blocked":
+                self.assertIn(f"{who}: model 306c3 core 0 rdrand 0 rtm 0 avx512 0 rdseed 0", said)
+            self.assertIn("SIGSEGV kept 1", said)
+            self.assertIn("caches 32768 8388608, hwcap2 0", said)
+            seen.add((re.search(r"all leaves \w+", said)[0], re.search(r"digest \w+", said)[0]))
+        self.assertEqual(len(seen), 1, seen)
+
+    def test_a_capsule_does_not_name_the_real_cpu(self):
+        self.run_text(1, guests("app", run="echo WRINGER always false it fails; " + IDLE), keep=True)
+        capsule, = pathlib.Path(self.latest()).glob("findings/*/capsule.toml")
+        self.assertRegex(tomllib.loads(capsule.read_text())["host"]["machine"], r", Simulated CPU @ 3.00GHz; features: (?!.*avx512)")
 
 
 class Sanitizers(WithScenarios):

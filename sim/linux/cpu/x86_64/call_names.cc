@@ -3,9 +3,9 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
-#include "sim/linux/kernel/call_table.h"
+#include "sim/linux/cpu/cpu.h"
 
-namespace wringer::sim::guest {
+namespace wringer::sim::guest::cpu {
 namespace {
 
 constexpr char kOldCallNames[] =
@@ -68,7 +68,9 @@ constexpr char kNewCallNames[] =
     "futex_wait futex_requeue statmount listmount lsm_get_self_attr "
     "lsm_set_self_attr lsm_list_modules mseal ";
 
-std::vector<std::string> NamesByNumber() {
+}  // namespace
+
+std::vector<std::string> CallNames() {
   std::vector<std::string> names =
       absl::StrSplit(kOldCallNames, ' ', absl::SkipEmpty());
   names.resize(kFirstNewCall);
@@ -79,22 +81,4 @@ std::vector<std::string> NamesByNumber() {
   return names;
 }
 
-}  // namespace
-
-std::vector<long> KnownCalls() {
-  const std::vector<std::string> names = NamesByNumber();
-  std::vector<long> numbers;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    if (!names[i].empty()) numbers.push_back(long(i));
-  }
-  return numbers;
-}
-
-const char* CallName(long number) {
-  static const std::vector<std::string> names = NamesByNumber();
-  const auto index = std::size_t(number);
-  const bool known = index < names.size() && !names[index].empty();
-  return known ? names[index].c_str() : "an unknown syscall";
-}
-
-}  // namespace wringer::sim::guest
+}  // namespace wringer::sim::guest::cpu

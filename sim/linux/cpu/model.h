@@ -1,0 +1,23 @@
+// The processor that guests see.
+//
+// It is the same on all hosts that can trap the instruction by which a program
+// identifies its CPU, except for features that the host lacks. On other hosts,
+// that instruction shows the real processor.
+#ifndef WR_SIM_LINUX_CPU_MODEL_H_
+#define WR_SIM_LINUX_CPU_MODEL_H_
+
+#include <string>
+#include <vector>
+
+namespace wringer::sim::guest::cpu {
+
+// "Simulated CPU @ 3.00GHz", or the name of the real one if guests can see it.
+std::string VisibleName();
+// Those of its features by which libraries choose their code, sorted.
+std::vector<std::string> VisibleFeatures();
+// The guests' /proc/cpuinfo. It always describes the simulated CPU.
+std::string CpuInfoText();
+
+}  // namespace wringer::sim::guest::cpu
+
+#endif  // WR_SIM_LINUX_CPU_MODEL_H_
