@@ -45,6 +45,7 @@ wringer_library(
     cpu/x86_64/registers.cc
     cpu/x86_64/vdso.cc
     host/core_file.cc
+    host/descriptor_passing.cc
     host/elf_file.cc
     host/memory_map.cc
     host/random_device.cc

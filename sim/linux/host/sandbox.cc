@@ -23,6 +23,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "sim/linux/host/descriptor_passing.h"
 #include "sim/linux/tracer/host_io.h"
 #include "sim/linux/tracer/syscall_filter.h"
 
@@ -30,7 +31,6 @@ namespace wringer::sim::guest {
 namespace {
 
 constexpr char kShell[] = "/bin/sh";
-constexpr char kSharedFile[] = "/.wringer/exchange/shared";
 constexpr sockaddr_un kHubAddress{AF_UNIX, "\0wringer"};
 
 constexpr char kNamespaceRemedy[] =
@@ -280,14 +280,18 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
   }
   root_ =
       Descriptor(::open(init_.ProcPath("root").c_str(), O_PATH | O_CLOEXEC));
-  const Descriptor file = Open(kSharedFile, O_RDWR | O_CREAT | O_EXCL, 0666);
+  // If a guest could shorten the file, our next access would raise SIGBUS.
+  shared_file_ =
+      Descriptor(::memfd_create("wringer", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+  const int file = shared_file_.get();
   const std::string image = MakeSharedImage();
-  if (::write(file.get(), image.data(), image.size()) !=
-      ssize_t(image.size())) {
+  if (::write(file, image.data(), image.size()) != ssize_t(image.size()) ||
+      ::fcntl(file, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) !=
+          0) {
     return StartError("write a file for the guests", errno, kKernelRemedy);
   }
   void* const shared = ::mmap(nullptr, kSharedBytes, PROT_READ | PROT_WRITE,
-                              MAP_SHARED, file.get(), 0);
+                              MAP_SHARED, file, 0);
   if (shared == MAP_FAILED)
     return StartError("map a file", errno, kKernelRemedy);
   shared_ = static_cast<char*>(shared);
@@ -332,17 +336,15 @@ Sandbox::~Sandbox() {
   init_.Reap();
 }
 
-void Sandbox::PrepareProgram(Tracee& tracee, Slice random_bytes) {
+void Sandbox::PrepareProgram(Tracee& tracee, Slice random_bytes) const {
   tracee.LoadRegisters();
   const std::uint64_t entry = tracee.registers().pc();
   const std::uint64_t stack = tracee.registers().sp();
   // The shared memory is not mapped yet, so borrow the program's first bytes.
   const auto code = tracee.Read<std::uint64_t>(entry);
   tracee.Patch(entry, cpu::kSyscall);
-  const std::uint64_t path = stack - 256;
-  tracee.Write(path, kSharedFile);
-  const auto file = std::uint64_t(tracee.Inject(
-      entry, SYS_openat, {std::uint64_t(AT_FDCWD), path, O_RDWR}));
+  const auto file = std::uint64_t(PassDescriptor(
+      shared_file_, tracee, OpenProcess(tracee.id()), entry, stack - 256));
   tracee.Inject(entry, SYS_mmap,
                 {kVdsoAddress, kSharedBytes, PROT_READ | PROT_WRITE | PROT_EXEC,
                  MAP_SHARED | MAP_FIXED, file});

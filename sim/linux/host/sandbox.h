@@ -82,7 +82,7 @@ class Sandbox {
   // Call it at the end of a successful execve. Maps the SharedPage, makes our
   // vDSO the program's, hides the real CPU, and replaces the 16 bytes of
   // AT_RANDOM.
-  static void PrepareProgram(Tracee& tracee, Slice random_bytes);
+  void PrepareProgram(Tracee& tracee, Slice random_bytes) const;
   SharedPage& page() const { return *page_; }
 
   // Connects a new Unix stream socket of a guest to the supervisor, and returns
@@ -138,6 +138,7 @@ class Sandbox {
   std::optional<Container> container_;
   std::map<ino_t, Descriptor> pinned_;
   timespec started_{};
+  Descriptor shared_file_;
   char* shared_ = nullptr;
   SharedPage* page_ = nullptr;
   Descriptor hub_;  // listens in the sandbox's network namespace

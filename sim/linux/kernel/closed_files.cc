@@ -1,14 +1,12 @@
 #include "sim/linux/kernel/closed_files.h"
 
-#include <sys/socket.h>
 #include <sys/syscall.h>
 
-#include <array>
 #include <cerrno>
 #include <cstddef>
-#include <cstring>
 #include <vector>
 
+#include "sim/linux/host/descriptor_passing.h"
 #include "sim/linux/kernel/kernel.h"
 
 namespace wringer::sim::guest {
@@ -53,50 +51,6 @@ std::vector<std::size_t> DescriptorArguments(long number) {
   }
 }
 
-// An empty datagram with one descriptor.
-struct FileMessage {
-  msghdr header;
-  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))];
-};
-static_assert(sizeof(FileMessage) <= sizeof(SharedPage::scratch));
-
-// Gives the guest a new descriptor for `file`, and returns it or an error. It
-// is not the lowest free one, which the call may have to return. The thread
-// moves from kEntry to kExit.
-std::int64_t InstallDescriptor(Thread& thread, const Descriptor& file) {
-  Tracee& tracee = thread.tracee;
-  char* const scratch = thread.kernel.sandbox().page().scratch;
-  const std::int64_t paired =
-      tracee.RunAs(SYS_socketpair, {AF_UNIX, SOCK_DGRAM, 0, kScratchAddress});
-  if (paired < 0) return paired;
-  std::array<int, 2> ends;
-  std::memcpy(ends.data(), scratch, sizeof ends);
-
-  FileMessage message{};
-  message.header.msg_control = message.control;
-  message.header.msg_controllen = sizeof message.control;
-  const cmsghdr rights{CMSG_LEN(sizeof(int)), SOL_SOCKET, SCM_RIGHTS};
-  int number = file.get();
-  std::memcpy(message.control, &rights, sizeof rights);
-  std::memcpy(message.control + sizeof rights, &number, sizeof number);
-  ::sendmsg(CopyDescriptor(thread.process.pidfd, ends[0]).get(),
-            &message.header, MSG_DONTWAIT);
-
-  message.header.msg_control =
-      reinterpret_cast<void*>(kScratchAddress + offsetof(FileMessage, control));
-  std::memcpy(scratch, &message, sizeof message);
-  const std::int64_t received =
-      tracee.Inject(kSyscallInstruction, SYS_recvmsg,
-                    {std::uint64_t(ends[1]), kScratchAddress, MSG_DONTWAIT});
-  std::memcpy(&message, scratch, sizeof message);
-  std::memcpy(&number, message.control + sizeof rights, sizeof number);
-  for (const int end : ends) {
-    tracee.Inject(kSyscallInstruction, SYS_close, {std::uint64_t(end)});
-  }
-  if (received < 0) return received;
-  return (message.header.msg_flags & MSG_CTRUNC) != 0 ? -EMFILE : number;
-}
-
 // Changes the call both for handlers and for the real kernel.
 void SetArguments(Thread& thread, const Arguments& arguments) {
   thread.call.arguments = arguments;
@@ -111,7 +65,10 @@ Outcome RunOnTemporaryDescriptors(Thread& thread, CallTable::Handler handler,
                                   std::vector<std::uint64_t>* temporary) {
   Arguments arguments = thread.call.arguments;
   for (const auto& [index, file] : thread.call.closed_files) {
-    const std::int64_t number = InstallDescriptor(thread, file);
+    // The lowest free descriptor stays free, because the call may return it.
+    const std::int64_t number =
+        PassDescriptor(file, thread.tracee, thread.process.pidfd,
+                       kSyscallInstruction, kScratchAddress);
     if (number < 0) {
       return thread.Refuse("a call on a closed file, with no free descriptor",
                            EBADF);

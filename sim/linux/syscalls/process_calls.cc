@@ -143,7 +143,7 @@ Outcome Execute(Thread& thread) {
     return 0;
   }
   NoteCodeOfProgram(thread);
-  Sandbox::PrepareProgram(thread.tracee, kernel.RandomBytes(16));
+  kernel.sandbox().PrepareProgram(thread.tracee, kernel.RandomBytes(16));
   if (!program.empty()) AdoptOrphansInContainer(thread);
   if (process.vfork_parent != nullptr) {
     kernel.Wake(*std::exchange(process.vfork_parent, nullptr));
