@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
+#include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -38,6 +39,7 @@ struct NodeUsage {
   std::uint64_t anonymous = 0;
   std::uint64_t shared = 0;
   std::uint64_t files = 0;
+  std::set<ino_t> memfds{};  // those that `files` includes
 };
 
 // Guests can rename a mount point's parent, so the path stays in their root.
@@ -55,6 +57,25 @@ int OpenMountPoint(pid_t init, Slice escaped_path) {
   return int(mount);
 }
 
+// A memfd is in none of the node's file systems, and need not be mapped.
+void AddOpenMemfds(const std::string& process, NodeUsage* usage) {
+  DIR* const descriptors = ::opendir((process + "/fd").c_str());
+  if (descriptors == nullptr) return;
+  const int directory = ::dirfd(descriptors);
+  while (const dirent* entry = ::readdir(descriptors)) {
+    constexpr Slice kPrefix = "/memfd:";
+    char target[kPrefix.size()] = {};
+    struct stat status;
+    if (::readlinkat(directory, entry->d_name, target, sizeof target) > 0 &&
+        Slice(target, sizeof target) == kPrefix &&
+        ::fstatat(directory, entry->d_name, &status, 0) == 0 &&
+        usage->memfds.insert(status.st_ino).second) {
+      usage->files += std::uint64_t(status.st_blocks) * 512;
+    }
+  }
+  ::closedir(descriptors);
+}
+
 void AddProcessMemory(int procfs, const MemoryReport& report,
                       NodeUsage* usage) {
   const std::string top = absl::StrCat("/proc/self/fd/", procfs, "/");
@@ -63,6 +84,7 @@ void AddProcessMemory(int procfs, const MemoryReport& report,
   while (const dirent* entry = ::readdir(processes)) {
     if (!absl::ascii_isdigit(static_cast<unsigned char>(entry->d_name[0])))
       continue;
+    AddOpenMemfds(top + entry->d_name, usage);
     std::ifstream rows(absl::StrCat(top, entry->d_name, "/", report.file));
     for (std::string line; std::getline(rows, line);) {
       Slice row = absl::StripSuffix(line, " kB");

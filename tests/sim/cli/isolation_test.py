@@ -162,6 +162,7 @@ class Memory(WithCanary):
     def test_the_limit_of_a_worker_includes_its_nodes(self):
         busy = "while :; do :; done"
         for name, run in (("process", "exec python3 -S -c 'x = b\"a\" * (200 << 20)\nwhile True: pass'"),
+                          ("memfd", "exec python3 -S -c 'import os; os.posix_fallocate(os.memfd_create(\"x\"), 0, 200 << 20)\nwhile True: pass'"),
                           ("file", "dd if=/dev/zero of=/tmp/large bs=20M count=10; " + busy)):
             with self.subTest(name):
                 scenario = self.write("s.toml", HEAD + guests("small", run=IDLE) + guests("large", run=run) + CHECK)
