@@ -88,6 +88,15 @@ std::string PrintableText(Slice text) {
   return out;
 }
 
+std::string PrintableLines(Slice text) {
+  std::string out;
+  for (std::size_t end = 0; (end = text.find_first_of("\n\t")) != Slice::npos;
+       text.remove_prefix(end + 1)) {
+    out.append(PrintableText(text.substr(0, end))).push_back(text[end]);
+  }
+  return out + PrintableText(text);
+}
+
 std::string HtmlEscaped(Slice text) {
   std::string out;
   out.reserve(text.size());
@@ -109,7 +118,7 @@ std::string HtmlEscaped(Slice text) {
     }
     text.remove_prefix(std::max<std::size_t>(1, length));
   }
-  return out;
+  return PrintableLines(out);
 }
 
 std::size_t Utf8Columns(Slice text) {

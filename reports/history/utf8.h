@@ -22,8 +22,10 @@ void AppendUtf8(std::uint32_t code, std::string* out);
 // instead of display: control characters, changes of direction, malformed
 // bytes.
 std::string PrintableText(Slice text);
+// The same, but newlines and tabs stay.
+std::string PrintableLines(Slice text);
 // Escapes `text`, so that it cannot form a tag or entity, or end an attribute
-// value in double quotes.
+// value in double quotes. Control characters are escaped as by PrintableLines.
 std::string HtmlEscaped(Slice text);
 // The number of columns that `text` takes on a terminal: one for each
 // character, because our reports use no wide characters. A malformed byte

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/jsonl.h"
+#include "reports/history/utf8.h"
 #include "reports/render/bug_report.h"
 #include "reports/render/html.h"
 #include "reports/render/run_text.h"
@@ -128,7 +129,7 @@ absl::StatusOr<SavedFinding> WriteReports(const FinishedRun& run,
   if (!same) saved.divergence = NondeterminismText(capsule, run.result.seed);
   const std::pair<Slice, std::string> files[] = {
       {"history.jsonl", reports::WriteJsonl(run.result.history)},
-      {"trace.txt", trace.Text()},
+      {"trace.txt", reports::PrintableLines(trace.Text())},
       {"report.html", reports::RunPage(saved.report)},
       {"report.json", reports::RunJson(saved.report) + "\n"},
       {"bug-report.md", reports::BugReportMarkdown(saved.report)}};

@@ -84,7 +84,7 @@ wringer_library(
     kernel/virtual_file.cc
   HEADERS guests.h
   DEPS ${front_deps} sim_guest_host
-  PRIVATE_DEPS absl::str_format absl::strings)
+  PRIVATE_DEPS reports_history absl::str_format absl::strings)
 
 wringer_library(
   sim_guest

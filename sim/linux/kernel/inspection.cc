@@ -12,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
+#include "reports/history/utf8.h"
 #include "sim/linux/host/core_file.h"
 #include "sim/linux/host/unwinder.h"
 #include "sim/linux/kernel/kernel.h"
@@ -188,7 +189,8 @@ absl::StatusOr<ProcessDump> DumpProcess(const Thread& first, bool crashed,
                          .stacks_file = stem + ".stacks"};
   std::error_code error;  // the writes report what went wrong
   std::filesystem::create_directories(directory, error);
-  WR_RETURN_IF_ERROR(WriteText(dump.stacks_file, StacksText(threads, crashed)));
+  WR_RETURN_IF_ERROR(WriteText(
+      dump.stacks_file, reports::PrintableLines(StacksText(threads, crashed))));
   WR_RETURN_IF_ERROR(WriteCoreFile(dump.core_file, core));
   return dump;
 }

@@ -4,6 +4,7 @@
 """
 import os
 import pathlib
+import re
 import shutil
 import socket
 import stat
@@ -146,6 +147,16 @@ class Output(WithCanary):
                     said = done.stdout + done.stderr
                     self.assertIn(rb"\x1b]0;", said)
                     self.assertNotRegex(said, rb"\x1b\]|\x1b\[35m|[\x07\r]|\xc2\x9b")
+
+    def test_saved_reports_are_escaped(self):
+        run = r"""n=$(printf '\033]0;title\007\r\302\233'); echo error $n; echo > $n; ln -s /bin/sh a$n; sleep 0.5
+echo WRINGER always false $n: $n; ./a$n -c 'kill -SEGV $$'; """ + IDLE
+        self.run_text(1, guests("db", run=run), keep=True)
+        finding, = pathlib.Path(self.latest()).glob("findings/*")
+        stacks, = finding.glob("nodes/*.stacks")
+        for path in stacks, *(path for path in finding.iterdir() if path.is_file()):
+            self.assertIsNone(re.search(rb"[\x07\x1b\r]|\xc2\x9b", path.read_bytes()), path.name)
+        self.assertIn(b"\x1b]0;title", (finding / "nodes/db.log").read_bytes())
 
     def test_replay_lists_the_paths_that_it_exposes(self):
         os.symlink(self.host, self.path("innocent"))
