@@ -5,7 +5,7 @@ target_compile_definitions(tests_source_path
                            PRIVATE WR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
 # Runs a test only if this machine can run guests, and otherwise exits with 77.
-add_executable(with_guests with_guests.cc)
+add_executable(with_guests guest_requirements.h with_guests.cc)
 target_link_libraries(with_guests PRIVATE wringer_options sim_guest)
 
 add_subdirectory(datadriven)

@@ -11,7 +11,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "sim/linux/guests.h"
+#include "tests/guest_requirements.h"
 
 int main(int argc, char** argv) {
   constexpr int kSkipped = 77;
@@ -19,7 +19,7 @@ int main(int argc, char** argv) {
     std::fputs("usage: with_guests COMMAND [ARGUMENT...]\n", stderr);
     return EXIT_FAILURE;
   }
-  const absl::Status status = wringer::sim::guest::CheckMachine();
+  const absl::Status status = wringer::CheckGuestRequirements();
   if (status.ok()) {
     ::execvp(argv[1], argv + 1);
     std::perror(argv[1]);

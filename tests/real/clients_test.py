@@ -26,6 +26,13 @@ WRINGERD = sys.argv.pop()
 CLIENTS = pathlib.Path(__file__).resolve().parent / "clients"
 
 
+def needs(*packages):
+    """Skips a test if one of these Debian packages is missing, except in .ci/run."""
+    missing = [name for name in packages if not os.path.exists("/usr/share/doc/" + name)]
+    return unittest.skipIf(missing and not os.environ.get("WRINGER_REQUIRE_ALL_TOOLS"),
+                           "needs Debian packages: apt-get install " + " ".join(missing))
+
+
 class ClientsTest(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
@@ -41,22 +48,27 @@ class ClientsTest(unittest.TestCase):
             env={**os.environ, "NODE_PATH": modules})
         self.assertEqual(done.returncode, 0, done.stdout)
 
+    @needs("libhiredis-dev")
     def test_hiredis(self):
         program = self.folder + "/hiredis"
         subprocess.run(["gcc", "-Wall", "-Werror", CLIENTS / "hiredis.c", "-o",
                         program, "-lhiredis"], timeout=600, check=True)
         self.run_client(program)
 
+    @needs("python3-redis")
     def test_redis_py(self):
         # Debian's Python has Debian's packages; another one may be in PATH.
         self.run_client("/usr/bin/python3", CLIENTS / "redis_py.py")
 
+    @needs("nodejs", "node-redis")
     def test_node_redis(self):
         self.run_client("/usr/bin/node", CLIENTS / "node_redis.js")
 
+    @needs("python3-django-redis")
     def test_django(self):
         self.run_client("/usr/bin/python3", CLIENTS / "django_cache.py")
 
+    @needs("ruby-activesupport", "ruby-redis")
     def test_rails(self):
         self.run_client("/usr/bin/ruby", CLIENTS / "rails_cache.rb")
 

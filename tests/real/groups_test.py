@@ -184,6 +184,7 @@ class GroupsTest(unittest.TestCase):
             finally:
                 done.set()
 
+    @unittest.skipUnless(shutil.which("redis-cli"), "needs redis-cli: apt-get install redis-tools")
     def test_a_transaction_survives_kill_as_a_whole(self):
         for value in map(str, range(8)):
             transfer = subprocess.Popen(

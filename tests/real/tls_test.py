@@ -8,6 +8,7 @@ Everything is on 127.0.0.1 and in a temporary directory.
 import contextlib
 import pathlib
 import re
+import shutil
 import signal
 import socket
 import ssl
@@ -27,6 +28,7 @@ WRINGERD = sys.argv.pop()
 KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
 
 
+@unittest.skipUnless(shutil.which("redis-cli"), "needs redis-cli: apt-get install redis-tools")
 class TlsTest(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()

@@ -373,6 +373,7 @@ class WringerdTest(unittest.TestCase):
         self.assertEqual(node.cli("GET", "k"), "a b\nc")
         self.assertEqual(node.cli("HGET", "h", "f"), "1")
 
+    @unittest.skipUnless(shutil.which("redis-benchmark"), "needs redis-benchmark: apt-get install redis-tools")
     def test_redis_benchmark_and_monitoring_work(self):
         done = subprocess.run(
             ["redis-benchmark", "-p", self.node.port, "-n", "1600", "-c", "20",

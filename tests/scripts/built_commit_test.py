@@ -5,6 +5,7 @@ another one is checked out.
 """
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -24,6 +25,7 @@ def run(*words, cwd):
                           text=True).stdout.strip()
 
 
+@unittest.skipUnless(shutil.which("git"), "needs git: apt-get install git")
 class BuiltCommit(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()

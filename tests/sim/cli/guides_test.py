@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import sys
 import unittest
 
@@ -21,6 +22,8 @@ top = None  # of the unpacked archive
 
 def setUpModule():
     global top
+    if not all(map(shutil.which, ("dpkg-query", "patchelf", "git"))):
+        raise unittest.SkipTest("the archive of a release needs Debian packages: apt-get install patchelf git")
     top = samples.unpack_archive()
     WithArchive.bin = top / "bin"
 

@@ -9,6 +9,7 @@ Usage: workflow_test.py PATH_OF_WRINGER SOURCE_DIR
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import unittest
@@ -155,6 +156,7 @@ class Asks(unittest.TestCase):
                     self.assertIn(word, table[code])
 
 
+@unittest.skipUnless(shutil.which("git"), "needs git: apt-get install git")
 class Steps(InScratch):
     """Runs the shell commands of the steps in a temporary checkout."""
 

@@ -16,6 +16,7 @@
 #include "sim/linux/host/memory_map.h"
 #include "sim/linux/syscalls/calls.h"
 #include "sim/linux/tracer/host_io.h"
+#include "tests/guest_requirements.h"
 #include "tests/sim/linux/guest_cluster.h"
 #include "tests/source_path.h"
 
@@ -26,7 +27,7 @@ namespace {
 // shows these tests as skipped. In .ci/run they fail.
 class NeedsGuests : public testing::Environment {
   void SetUp() override {
-    const absl::Status status = CheckMachine();
+    const absl::Status status = CheckGuestRequirements();
     if (status.ok()) return;
     std::puts(absl::StrCat("SKIPPED: ", status.message()).c_str());
     const char* required = std::getenv("WRINGER_REQUIRE_ALL_TOOLS");
