@@ -1,4 +1,4 @@
-# What the entry points share: Debian packages, configuring and building.
+# What the entry points share: installing packages, configuring and building.
 #
 # Sourced by POSIX sh with `root` set to the top of the tree. All messages go
 # to stderr, so that only the calling script writes to stdout. A function that
@@ -6,6 +6,9 @@
 # code 5 ("the tool itself failed").
 
 exit_tool_failed=5
+conda_env=$root/build/env
+# PATH without the conda environment, for the programs of the user.
+user_path=$PATH
 
 # Debian does not put it on PATH; without it sanitizers print addresses and no
 # lines.
@@ -24,7 +27,7 @@ die() {
 # The last lines of a log that a person should see.
 show_log() { tail -n "${2:-25}" "$1" | sed 's/^/  | /' >&2; }
 
-# Prints the packages of the named groups, in the order of packages.txt.
+# Prints the Debian packages of the named groups, in the order of packages.txt.
 packages_of() {
   release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release 2>/dev/null) || :
   for group; do
@@ -51,35 +54,112 @@ missing_packages() {
   done
 }
 
-# Installs what is missing of the named groups. Sets `installed_something`.
-ensure_packages() {
-  installed_something=no
-  if ! command -v dpkg-query >/dev/null 2>&1; then
-    die "dpkg-query is not here, so this is not Debian." \
-      "Wringer is built and tested on Debian 12 and 13. Elsewhere, install what" \
-      "scripts/lib/packages.txt lists, then: cmake --workflow --preset ci"
-  fi
-  # shellcheck disable=SC2046 # package names are words
-  missing=$(missing_packages $(packages_of "$@"))
-  if [ -z "$missing" ]; then return 0; fi
-  # shellcheck disable=SC2086
-  install_packages $missing
-  installed_something=yes
+# True if the C library is glibc 2.MINOR or later.
+has_glibc() {
+  glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) && glibc=${glibc#glibc 2.} &&
+    [ "${glibc%%[!0-9]*}" -ge "$1" ]
 }
 
+# True if apt has the versions of packages.txt: from Debian 12, Ubuntu 24.04 and
+# their derivatives on. The version of glibc tells the age of all of them.
+apt_is_suitable() { command -v dpkg-query >/dev/null 2>&1 && has_glibc 36; }
+
+# True if this user can install Debian packages. Sets `sudo`, and may ask for
+# the password.
+can_use_apt() {
+  sudo=
+  if [ "$(id -u)" -eq 0 ]; then return 0; fi
+  sudo=sudo
+  command -v sudo >/dev/null 2>&1 && { sudo -n true 2>/dev/null || sudo -v; }
+}
+
+# Installs what is missing of the named groups. Sets `installed_something`.
+#
+# The group `build` comes from apt if it can, and otherwise from conda-forge. A
+# tree that has the conda environment keeps it. The group `test` is optional,
+# because a test is skipped if its tool is missing. All others need apt.
+ensure_packages() {
+  installed_something=no
+  if ! [ -d "$conda_env" ] && apt_is_suitable; then
+    # shellcheck disable=SC2046 # package names are words
+    missing=$(missing_packages $(packages_of "$@"))
+    if [ -z "$missing" ]; then return 0; fi
+    may_install "apt-get install --no-install-recommends $missing"
+    if can_use_apt; then
+      # shellcheck disable=SC2086
+      install_packages $missing
+      installed_something=yes
+      return 0
+    fi
+  fi
+  for wanted; do
+    if [ "$wanted" = test ]; then continue; fi
+    # shellcheck disable=SC2046
+    missing=$(missing_packages $(packages_of "$wanted"))
+    if [ "$wanted" = build ]; then
+      if [ -d "$conda_env" ] || ! apt_is_suitable || [ "$missing" ]; then
+        use_conda_env
+      fi
+    elif [ "$missing" ]; then
+      die "this command needs packages of Debian 12 or 13. As root:" \
+        "apt-get install --no-install-recommends $missing"
+    fi
+  done
+}
+
+# may_install COMMAND: ends the script if the user wants to install by hand.
+may_install() {
+  if [ "${WRINGER_NO_INSTALL:-}" ]; then
+    die "missing packages, and WRINGER_NO_INSTALL forbids to install them:" "$1"
+  fi
+}
+
+# Creates the conda environment, or brings it up to date, and puts it on PATH.
+use_conda_env() {
+  pins=$(sed -n 's/^[a-z][a-z]*  *\([^ ]*\).*/\1/p' \
+    "$root/scripts/lib/conda-packages.txt")
+  if [ "$pins" != "$(cat "$conda_env/.pins" 2>/dev/null)" ]; then
+    # shellcheck disable=SC2086
+    create_conda_env $pins
+    echo "$pins" >"$conda_env/.pins"
+    installed_something=yes
+  fi
+  PATH=$conda_env/bin:$PATH
+}
+
+create_conda_env() {
+  if [ "$(uname -sm)" != "Linux x86_64" ] || ! has_glibc 34; then
+    die "without apt, Wringer builds only on x86-64 Linux with glibc 2.34 or later." \
+      "This is $(uname -sm) with $(getconf GNU_LIBC_VERSION 2>/dev/null || echo no glibc)." \
+      "Use a container or a virtual machine with Debian 12 or later, as root."
+  fi
+  # A shell that has activated one of them has a function of that name, which
+  # scripts do not inherit, and its path in a variable.
+  for conda in micromamba mamba conda "${MAMBA_EXE:-}" "${CONDA_EXE:-}" ""; do
+    if command -v "$conda" >/dev/null 2>&1; then break; fi
+  done
+  if [ -z "$conda" ]; then
+    die "the compiler and the libraries need either micromamba, mamba or conda," \
+      "or root on Debian 12, Ubuntu 24.04 or later. micromamba is one file, and needs no root:" \
+      "https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html"
+  fi
+  set -- create --yes --prefix "$conda_env" --override-channels --channel conda-forge "$@"
+  may_install "$conda $*"
+  say "installing the compiler and the libraries from conda-forge into build/env" \
+    "(300 MB to download; log: build/env.log)"
+  mkdir -p "$root/build"
+  # What other compilers have built does not fit these libraries.
+  rm -rf "$conda_env" "$root/build/release" "$root/build/debug"
+  if ! "$conda" "$@" >"$root/build/env.log" 2>&1; then
+    rm -rf "$conda_env"
+    show_log "$root/build/env.log" 12
+    die "$conda could not create the environment. To see it yourself:" "$conda $*"
+  fi
+}
+
+# REQUIRES: can_use_apt.
 install_packages() {
   command="apt-get install --no-install-recommends $*"
-  if [ "${WRINGER_NO_INSTALL:-}" ]; then
-    die "missing packages, and WRINGER_NO_INSTALL forbids to install them:" \
-      "$command"
-  elif [ "$(id -u)" -eq 0 ]; then
-    sudo=
-  elif command -v sudo >/dev/null 2>&1; then
-    sudo=sudo
-  else
-    die "missing packages, and neither root nor sudo to install them. As root:" \
-      "$command"
-  fi
   log=$root/build/apt.log
   mkdir -p "$root/build"
   say "installing $# missing Debian packages with apt (log: build/apt.log): $*"
@@ -128,6 +208,9 @@ configure() {
     [ "$installed_something" = no ] &&
     ! [ "$root/CMakePresets.json" -nt "$stamp" ]; then
     return 0
+  fi
+  if [ -d "$conda_env" ]; then
+    set -- --toolchain "$root/scripts/cmake/conda.cmake" "$@"
   fi
   mkdir -p "$dir"
   say "configuring preset $preset in ${dir#"$root"/}"

@@ -1,10 +1,11 @@
 """scripts/wringer and scripts/test on machines where things are missing.
 
 The machine is a directory that replaces PATH. dpkg-query, apt-get, sudo, id,
-cmake, ninja and ctest are fakes that log how they were called; all other tools
+getconf, uname, micromamba, cmake, ninja and ctest are fakes that log how they were called; all other tools
 are links to the real ones. The scripts are the real ones, copied into a
 checkout of their own.
 """
+import itertools
 import os
 import pathlib
 import re
@@ -16,7 +17,7 @@ import time
 import unittest
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
-REAL_TOOLS = ("sh bash env dirname readlink mkdir tail sed flock touch getconf "
+REAL_TOOLS = ("sh bash env dirname readlink mkdir tail sed flock touch "
               "grep rm cat sleep date").split()
 BOOST = ("libboost-context1.81-dev"
          if "=bookworm" in pathlib.Path("/etc/os-release").read_text()
@@ -46,7 +47,18 @@ case "$*" in *install*)
   for word; do case $word in -*|install|DPkg*) ;;
     *) echo "$word" >> "$STATE/installed" ;; esac; done ;;
 esac""",
-    "sudo": 'exec "$@"',
+    "sudo": """
+if [ -e "$STATE/sudo-breaks" ]; then exit 1; fi
+case $1 in -*) ;; *) exec "$@" ;; esac""",
+    "getconf": """
+if [ "$1" = GNU_LIBC_VERSION ]; then cat "$STATE/libc"; else echo 2; fi""",
+    "uname": "echo Linux x86_64",
+    # Its environment has a cmake of its own.
+    "micromamba": """
+if [ -e "$STATE/conda-breaks" ]; then mkdir -p "$4"; echo "nothing provides gxx"; exit 1; fi
+mkdir -p "$4/bin"
+sed 's/^echo "cmake/echo "conda-cmake/' "${0%/*}/cmake" > "$4/bin/cmake"
+/bin/chmod +x "$4/bin/cmake" """,
     "id": 'cat "$STATE/uid"',
     "cmake": """
 if [ -e "$STATE/cmake-breaks" ]; then echo "no such compiler"; exit 1; fi
@@ -64,7 +76,7 @@ fi
 echo "[1/1] CXX"
 if [ -e "$STATE/ninja-breaks" ]; then echo "error: no semicolon"; exit 1; fi
 mkdir -p "$dir/sim/cli"
-printf '#!/bin/sh\\necho "tool $WRINGER_ARGV0: $*"\\nexit 3\\n' \\
+printf '#!/bin/sh\\necho "tool $WRINGER_ARGV0: $*"\\necho "$PATH" > "$STATE/path"\\nexit 3\\n' \\
   > "$dir/sim/cli/wringer"
 /bin/chmod +x "$dir/sim/cli/wringer"
 touch "$dir/built" """,
@@ -99,6 +111,7 @@ class Machine(unittest.TestCase):
         (self.checkout / "CMakePresets.json").write_text("{}")
         self.install()
         self.become_root()
+        (self.state / "libc").write_text("glibc 2.36\n")
 
     def install(self, *packages):
         (self.state / "installed").write_text("\n".join(packages) + "\n")
@@ -142,7 +155,7 @@ class Wringer(Machine):
         self.run_script("scripts/wringer")
         self.assertEqual(self.run_script("scripts/wringer"), 3)
         self.assertEqual(self.err, "")
-        self.assertEqual(self.calls.count("\n"), 2, self.calls)
+        self.assertEqual(self.calls.count("\n"), 3, self.calls)
         self.assertEqual(self.count("dpkg-query"), 1)
         self.assertEqual(self.count("ninja"), 1)
 
@@ -163,15 +176,8 @@ class Wringer(Machine):
     def test_without_root_sudo_is_used(self):
         self.become_root(False)
         self.assertEqual(self.run_script("scripts/wringer"), 3)
-        self.assertEqual(self.count("sudo"), 2)
-
-    def test_without_root_and_sudo_it_says_what_to_type(self):
-        self.become_root(False)
-        (self.bin / "sudo").unlink()
-        self.assertEqual(self.run_script("scripts/wringer"), 5)
-        self.assertEqual(self.count("apt-get"), 0)
-        self.assertIn("apt-get install --no-install-recommends g++", self.err)
-        self.assertEqual(self.out, "")
+        self.assertEqual(self.count("sudo env"), 1)
+        self.assertEqual(self.count("micromamba"), 0)
 
     def test_installing_can_be_forbidden(self):
         self.assertEqual(
@@ -183,11 +189,6 @@ class Wringer(Machine):
         self.assertEqual(self.run_script("scripts/wringer"), 5)
         self.assertIn("E: no such mirror", self.err)
         self.assertIn("apt could not install everything", self.err)
-
-    def test_elsewhere_than_debian_it_says_so(self):
-        (self.bin / "dpkg-query").unlink()
-        self.assertEqual(self.run_script("scripts/wringer"), 5)
-        self.assertIn("Debian 12", self.err)
 
     def test_changed_presets_configure_again(self):
         self.install(*BUILD)
@@ -234,6 +235,70 @@ class Wringer(Machine):
             cwd="/", env={"PATH": str(self.bin), "STATE": str(self.state)})
         self.assertEqual(done.returncode, 3, done.stderr)
         self.assertTrue(done.stdout.endswith(": list\n"), done.stdout)
+
+
+class Conda(Machine):
+    def test_apt_is_used_only_where_it_is_suitable_and_allowed(self):
+        for has_dpkg, glibc, user, installed in itertools.product(
+                (True, False), (34, 36), ("root", "sudoer", "refused", "no sudo"), (True, False)):
+            with self.subTest(has_dpkg=has_dpkg, glibc=glibc, user=user, installed=installed):
+                self.setUp()
+                (self.state / "libc").write_text(f"glibc 2.{glibc}\n")
+                self.become_root(user == "root")
+                self.install(*(BUILD if installed else []))
+                if user == "refused":
+                    self.break_tool("sudo")
+                for name, stays in ("dpkg-query", has_dpkg), ("sudo", user != "no sudo"):
+                    if not stays:
+                        (self.bin / name).unlink()
+                with_apt = has_dpkg and glibc >= 36 and (installed or user in ("root", "sudoer"))
+                self.assertEqual(self.run_script("scripts/wringer"), 3, self.err)
+                self.assertEqual((self.state / "path").read_text(), f"{self.bin}\n")
+                self.assertEqual(self.count("micromamba"), not with_apt)
+                self.assertEqual(self.count("conda-cmake"), not with_apt)
+                self.assertEqual("conda.cmake" in self.calls, not with_apt)
+                self.assertEqual(self.count("apt-get") > 0, with_apt and not installed)
+                # The second command of the README keeps the compiler and the build.
+                self.assertEqual(self.run_script("scripts/test"), 8, self.err)
+                self.assertEqual(self.count("micromamba") + self.count("conda-cmake"), 0)
+
+    def test_every_package_is_pinned_and_new_pins_start_afresh(self):
+        (self.bin / "dpkg-query").unlink()
+        self.run_script("scripts/wringer")
+        self.assertRegex(self.calls, r"--override-channels --channel conda-forge( [\w-]+=[\d.]+){20,}\n")
+        pins = self.checkout / "scripts/lib/conda-packages.txt"
+        pins.write_text(pins.read_text().replace("gxx=", "gxx=1"))
+        self.assertEqual(self.run_script("scripts/wringer"), 3)
+        self.assertEqual((self.count("micromamba"), self.count("conda-cmake")), (1, 1))
+
+    def test_conda_serves_as_well(self):
+        (self.bin / "dpkg-query").unlink()
+        (self.bin / "micromamba").rename(self.bin / "activated")
+        self.assertEqual(self.run_script("scripts/wringer"), 5)
+        self.assertIn("micromamba-installation", self.err)
+        self.assertEqual(self.run_script("scripts/wringer", CONDA_EXE=str(self.bin / "activated")), 3)
+
+    def test_an_old_or_another_c_library_is_refused_before_any_download(self):
+        for libc in "glibc 2.31", "glibc 2.4", "":
+            (self.state / "libc").write_text(libc)
+            self.assertEqual(self.run_script("scripts/wringer"), 5)
+            self.assertIn("glibc 2.34 or later", self.err)
+            self.assertEqual(self.count("micromamba"), 0)
+
+    def test_a_failed_environment_shows_why_and_is_tried_again(self):
+        (self.bin / "dpkg-query").unlink()
+        self.break_tool("conda")
+        self.assertEqual(self.run_script("scripts/wringer"), 5)
+        self.assertIn("nothing provides gxx", self.err)
+        (self.state / "conda-breaks").unlink()
+        self.assertEqual(self.run_script("scripts/wringer"), 3)
+
+    def test_other_groups_need_apt(self):
+        self.become_root(False)
+        self.break_tool("sudo")
+        self.install(*BUILD)
+        self.assertEqual(self.run_script("scripts/checks/fuzz"), 5)
+        self.assertIn("apt-get install --no-install-recommends clang-19", self.err)
 
 
 class Test(Machine):

@@ -2,7 +2,8 @@ add_compile_options(${WR_RARE_FLAGS})
 
 # The shared libarchive loads libxml2 and ICU, which takes longer than a small
 # run. From the static one, only tar, gzip and zstd are linked.
-find_library(WR_LIBARCHIVE NAMES libarchive.a archive HINTS ${archive_LIBDIR} REQUIRED)
+find_library(WR_LIBARCHIVE NAMES libarchive.a archive NAMES_PER_DIR
+             HINTS ${archive_LIBDIR} REQUIRED)
 
 wringer_library(
   sim_image
