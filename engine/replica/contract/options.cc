@@ -25,6 +25,9 @@ void TuneForServer(ReplicaOptions* options) {
   // entry. Send replies after every 8 applied entries, so that the clients can
   // write again while later entries are applied.
   options->limits.apply_slice_entries = 8;
+  // Each fiber has one request at the disk. Consumer SSDs and cloud volumes
+  // reach most of their rate of random reads with 16.
+  options->limits.read_fibers = 16;
 }
 
 absl::Status Validate(const ReplicaOptions& options) {

@@ -90,7 +90,11 @@ absl::Status Process::Start() {
   WR_ASSIGN_OR_RETURN(members_, MembersOf(options_, self_));
   WR_ASSIGN_OR_RETURN(announced_, ReadMembers("announce", options_.announce));
   WR_ASSIGN_OR_RETURN(tls_, LoadTls(options_.tls));
+  WR_ASSIGN_OR_RETURN(const replica::ReplicaOptions replica,
+                      ReplicaOptionsOf(options_, folder_->identity()));
   posix::WorldOptions world;
+  // Reads of uncached data must leave threads for the syncs of the log.
+  world.disk_threads += replica.limits.read_fibers;
   world.folder = folder_->path();
   WR_ASSIGN_OR_RETURN(world.network, NetworkOptionsOf());
   WR_ASSIGN_OR_RETURN(world_, posix::World::Create(world));
@@ -99,8 +103,6 @@ absl::Status Process::Start() {
   WR_ASSIGN_OR_RETURN(signals_, posix::Signals::Create(
                                     &world_->loop(), {SIGTERM, SIGINT, SIGHUP},
                                     [this](int signal) { OnSignal(signal); }));
-  WR_ASSIGN_OR_RETURN(const replica::ReplicaOptions replica,
-                      ReplicaOptionsOf(options_, folder_->identity()));
   WR_RETURN_IF_ERROR(StartReplica(replica));
   if (replica_->capabilities().has_log) {
     for (const auto& group : node_->replicas()) {
