@@ -8,6 +8,10 @@
 namespace wringer::sim {
 namespace {
 
+// The base time of a flush is that of a small fsync, which includes the seeks
+// to the data and to the journal.
+constexpr std::uint64_t kSeeksInFlush = 2;
+
 // Returns bytes / rate in ns, rounded up so that every transfer takes time.
 Nanos TransferTime(std::uint64_t bytes, std::uint64_t bytes_per_second) {
   if (bytes_per_second == 0) return 0;
@@ -23,7 +27,10 @@ DeviceModel::DeviceModel(const DeviceOptions& options, std::uint64_t seed,
       stall_(seed, Purpose("disk.stall"), disk),
       seek_(seed, Purpose("disk.seek"), disk),
       flush_(seed, Purpose("disk.flush"), disk),
-      channels_free_at_(options.channels, 0) {
+      channels_free_at_(options.channels, 0),
+      bytes_per_seek_(
+          MulDiv(static_cast<std::uint64_t>(options.scattered_write),
+                 options.flush_bytes_per_second, kSecond)) {
   WR_CHECK(options.channels > 0);
   WR_CHECK(options.seek_min <= options.seek_max);
   WR_CHECK(options.flush_min <= options.flush_max);
@@ -45,7 +52,20 @@ Nanos DeviceModel::Stretched(Nanos service) {
   return service;
 }
 
-Nanos DeviceModel::Run(Nanos at, Nanos service) {
+DeviceModel::Transfer DeviceModel::Enqueue(Nanos at, std::uint64_t bytes,
+                                           std::uint64_t rate) {
+  const Nanos alone = TransferTime(bytes, rate);
+  transfers_done_at_ = std::max(transfers_done_at_, at) + alone;
+  return {alone, transfers_done_at_};
+}
+
+std::uint64_t DeviceModel::Pieces(std::uint64_t bytes) const {
+  const std::uint64_t most = options_.request_bytes_max;
+  return bytes <= most ? 1 : (bytes + most - 1) / most;
+}
+
+Nanos DeviceModel::Run(Nanos at, Nanos service, Transfer transfer,
+                       Nanos earliest) {
   // The first idle channel, or the one that will be idle first.
   auto channel = channels_free_at_.begin();
   if (*channel > at) {
@@ -57,7 +77,12 @@ Nanos DeviceModel::Run(Nanos at, Nanos service) {
         std::min_element(channels_free_at_.begin(), channels_free_at_.end());
   }
   const Nanos ready = std::max(at, *channel);
-  const Nanos nominal = Stretched(service);
+  // A transfer waits for the earlier ones, but gets at least one channel's
+  // share of the bandwidth. So a small request overtakes a large one.
+  const Nanos shared = std::min(transfer.done_in_order - ready,
+                                transfer.alone * Nanos{options_.channels});
+  const Nanos nominal =
+      std::max({Stretched(service), shared, earliest - ready});
   *channel = std::max(ready, stalled_until_) + nominal * slow_percent_ / 100;
   ++requests_;
   const Nanos delay = *channel - ready - nominal;
@@ -80,11 +105,10 @@ Nanos DeviceModel::Position(std::uint64_t address, std::uint64_t bytes) {
 }
 
 Nanos DeviceModel::Read(Nanos at, std::uint64_t address, std::uint64_t bytes) {
-  const std::uint64_t pieces = std::max<std::uint64_t>(
-      1, (bytes + options_.request_bytes_max - 1) / options_.request_bytes_max);
-  const Nanos position = Position(address, bytes);
-  return Run(at, position + options_.read_op * static_cast<Nanos>(pieces) +
-                     TransferTime(bytes, options_.read_bytes_per_second));
+  const Transfer transfer = Enqueue(at, bytes, options_.read_bytes_per_second);
+  const Nanos service = Position(address, bytes) + transfer.alone +
+                        options_.read_op * static_cast<Nanos>(Pieces(bytes));
+  return Run(at, service, transfer, at);
 }
 
 void DeviceModel::Drain(Nanos now) {
@@ -103,23 +127,33 @@ void DeviceModel::Drain(Nanos now) {
 }
 
 Nanos DeviceModel::Write(Nanos at, std::uint64_t address, std::uint64_t bytes,
-                         std::uint64_t runs) {
-  Nanos service = options_.write_op * static_cast<Nanos>(runs) +
-                  TransferTime(bytes, options_.write_bytes_per_second);
+                         std::uint64_t runs, Nanos after) {
+  const Transfer transfer = Enqueue(at, bytes, options_.write_bytes_per_second);
+  at = std::max(at, after);
+  Nanos service =
+      options_.write_op * static_cast<Nanos>(std::max(runs, Pieces(bytes))) +
+      transfer.alone;
+  Nanos has_room = at;
   if (options_.cache_bytes == 0) {
     service += Position(address, bytes);
   } else {
     Drain(at);
     cache_dirty_ += bytes;
+    if (bytes_per_seek_ > 0) {
+      // A log continues or rewrites the last page that it wrote.
+      const bool continues = written_from_ <= address && address <= written_to_;
+      const std::uint64_t seeks = continues ? runs - 1 : runs;
+      written_from_ = address;
+      written_to_ = address + bytes;
+      seeks_since_flush_ += seeks;
+      cache_dirty_ += seeks * bytes_per_seek_;
+    }
     if (cache_dirty_ > options_.cache_bytes) {
-      // First flush as many bytes as do not fit into the cache.
-      const std::uint64_t over = cache_dirty_ - options_.cache_bytes;
-      service += Position(address, bytes) +
-                 TransferTime(over, options_.flush_bytes_per_second);
-      cache_dirty_ = options_.cache_bytes;
+      has_room += TransferTime(cache_dirty_ - options_.cache_bytes,
+                               options_.flush_bytes_per_second);
     }
   }
-  const Nanos done = Run(at, service);
+  const Nanos done = Run(at, service, transfer, has_room);
   written_since_flush_ = true;
   writes_done_at_ = std::max(writes_done_at_, done);
   return done;
@@ -129,7 +163,7 @@ Nanos DeviceModel::Flush(Nanos at) {
   if (!written_since_flush_) {
     // The flush that writes the earlier data may still be running.
     return Run(std::max(at, flush_done_at_),
-               std::min(options_.write_op, options_.flush_min));
+               std::min(options_.write_op, options_.flush_min), {}, at);
   }
   Drain(at);
   Nanos service = options_.flush_min;
@@ -138,12 +172,15 @@ Nanos DeviceModel::Flush(Nanos at) {
         flush_.At(requests_).Between(options_.flush_min, options_.flush_max);
   }
   if (!options_.power_loss_protected) {
-    service += TransferTime(cache_dirty_, options_.flush_bytes_per_second);
-    cache_dirty_ = 0;
+    const std::uint64_t included =
+        std::min(seeks_since_flush_, kSeeksInFlush) * bytes_per_seek_;
+    service += TransferTime(cache_dirty_ - std::min(included, cache_dirty_),
+                            options_.flush_bytes_per_second);
+    cache_dirty_ = seeks_since_flush_ = 0;
   }
   // A flush does not cover writes that complete after it arrives.
   written_since_flush_ = writes_done_at_ > at;
-  const Nanos done = Run(at, service);
+  const Nanos done = Run(at, service, {}, at);
   flush_done_at_ = std::max(flush_done_at_, done);
   return done;
 }
@@ -151,7 +188,8 @@ Nanos DeviceModel::Flush(Nanos at) {
 void DeviceModel::Reset(Nanos at) {
   queue_time_.Clear(at);
   std::fill(channels_free_at_.begin(), channels_free_at_.end(), 0);
-  cache_dirty_ = 0;
+  transfers_done_at_ = 0;
+  cache_dirty_ = seeks_since_flush_ = 0;
   written_since_flush_ = false;
   writes_done_at_ = 0;
   flush_done_at_ = 0;

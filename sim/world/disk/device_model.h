@@ -1,11 +1,13 @@
 // Computes how long device requests take. A device has one queue for all files.
 //
 // A request goes to the channel that is free first and takes its operation
-// cost plus bytes / bandwidth (plus seek and rotation on a hard disk). Writes
-// are acknowledged from the write cache while it has room. A flush takes a base
-// time plus the time to write out the cache. The second part is left out if the
-// cache is protected against power loss. If nothing was written since the last
-// flush, a flush costs only the command.
+// cost plus bytes / bandwidth (plus seek and rotation on a hard disk). All
+// channels share the bandwidth. Writes are acknowledged from the write cache
+// while it has room. A hard disk must seek for each scattered write when it
+// writes out the cache. A flush takes a base time plus the time to write out
+// the cache. The second part is left out if the cache is protected against
+// power loss. If nothing was written since the last flush, a flush costs only
+// the command.
 // Times are integer nanoseconds. Jitter and stalls are random draws that depend
 // on the request number.
 #ifndef WR_SIM_WORLD_DISK_DEVICE_MODEL_H_
@@ -40,6 +42,9 @@ struct DeviceOptions {
   Nanos seek_min = 0;                        // track to track
   Nanos seek_max = 0;
   Nanos rotation = 0;
+  // The time to move a write from the cache to a new place on the media. It is
+  // shorter than a seek for a read, because the device sorts cached writes.
+  Nanos scattered_write = 0;
   Nanos flush_min = 0;
   Nanos flush_max = 0;
   std::uint64_t flush_bytes_per_second = 0;  // 0: no limit
@@ -119,9 +124,10 @@ class DeviceModel {
   // Each takes the arrival time of a request and returns its completion time.
   // `address` is a position on the media; adjacent requests need no seek.
   Nanos Read(Nanos at, std::uint64_t address, std::uint64_t bytes);
-  // `runs` is the number of discontiguous pieces.
+  // `runs` is the number of discontiguous pieces. The write does not start
+  // before `after`, when a request that it depends on is complete.
   Nanos Write(Nanos at, std::uint64_t address, std::uint64_t bytes,
-              std::uint64_t runs);
+              std::uint64_t runs, Nanos after = 0);
   Nanos Flush(Nanos at);
 
   // A slow disk: multiplies all service times by `percent` / 100.
@@ -142,7 +148,16 @@ class DeviceModel {
   const QueueTime& queue_time() const { return queue_time_; }
 
  private:
-  Nanos Run(Nanos at, Nanos service);
+  // The bytes of a request, as time at the device's full bandwidth.
+  struct Transfer {
+    Nanos alone = 0;
+    Nanos done_in_order = 0;  // if all earlier transfers go first
+  };
+
+  Transfer Enqueue(Nanos at, std::uint64_t bytes, std::uint64_t rate);
+  // The request does not end before `earliest`.
+  Nanos Run(Nanos at, Nanos service, Transfer transfer, Nanos earliest);
+  std::uint64_t Pieces(std::uint64_t bytes) const;
   Nanos Stretched(Nanos service);
   Nanos Position(std::uint64_t address, std::uint64_t bytes);
   void Drain(Nanos now);
@@ -155,7 +170,15 @@ class DeviceModel {
   std::vector<Nanos> channels_free_at_;
   std::uint64_t requests_ = 0;
   std::uint64_t head_ = 0;  // address after the last request
-  std::uint64_t cache_dirty_ = 0;
+  Nanos transfers_done_at_ = 0;
+  // The addresses of the last cached write.
+  std::uint64_t written_from_ = 0;
+  std::uint64_t written_to_ = 0;
+  // A scattered write counts as the bytes that the device could have written in
+  // the time of its seek.
+  std::uint64_t bytes_per_seek_;
+  std::uint64_t seeks_since_flush_ = 0;
+  std::uint64_t cache_dirty_ = 0;  // includes writes that wait for room
   Nanos cache_drained_at_ = 0;
   bool written_since_flush_ = false;
   Nanos writes_done_at_ = 0;

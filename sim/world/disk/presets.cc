@@ -25,6 +25,9 @@ DeviceOptions Hdd7200() {
   d.seek_min = 500 * kMicrosecond;
   d.seek_max = 16'500 * kMicrosecond;
   d.rotation = 8'333 * kMicrosecond;
+  // With their cache on, such disks are specified for 350 to 550 random writes
+  // of 4 KiB per second. This is the upper figure.
+  d.scattered_write = 1'750 * kMicrosecond;
   d.flush_min = 8 * kMillisecond;
   d.flush_max = 17 * kMillisecond;
   d.flush_bytes_per_second = 100 * kMegabyte;

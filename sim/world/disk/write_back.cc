@@ -52,11 +52,8 @@ Nanos SimDisk::SubmitData(const Inode& file, const DirtyExtent& extent,
                           Nanos at) {
   if (extent.runs == 0) return at;
   stats_.device_bytes_written += extent.bytes;
-  const std::uint64_t requests = std::max(
-      extent.runs, (extent.bytes + options_.device.request_bytes_max - 1) /
-                       options_.device.request_bytes_max);
   return device_.Write(at, AddressOf(file, extent.first), extent.bytes,
-                       requests);
+                       extent.runs);
 }
 
 void SimDisk::Submit(InFlight request) {
@@ -155,7 +152,7 @@ Nanos SimDisk::StartSync(Inode& file, std::uint64_t low, std::uint64_t high,
   at = WriteBackDone(file.id, at);
   if (writes_names) {
     stats_.device_bytes_written += kJournalBytes;
-    at = device_.Write(at, kJournalAddress, kJournalBytes, 1);
+    at = device_.Write(request.issued, kJournalAddress, kJournalBytes, 1, at);
   }
   request.done = device_.Flush(at);
   DecideFate(file, DiskOp::kSync, extent.runs > 0, &request);
