@@ -8,6 +8,7 @@ wringer_library(
   HEADERS
     btree/options.h
     clock_ring.h
+    cpu_costs.h
     lsm/options.h
     names.h
     options.h

@@ -7,6 +7,7 @@
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/btree/tree_builder.h"
+#include "engine/storage/cpu_costs.h"
 
 namespace wringer::storage::btree {
 namespace {
@@ -220,6 +221,7 @@ absl::StatusOr<std::optional<Slice>> BtreeEngine::Find(Slice key,
 
 absl::StatusOr<bool> BtreeEngine::ReadTree(Pointer at, std::uint64_t version,
                                            Slice key, std::string* value) {
+  if (!at.none()) env_->cpu->Charge(cpu::kSearch);
   while (!at.none()) {
     const Node* const node = store_->Cached(at);
     if (node == nullptr) return ReadTreeFromFile(at, version, key, value);

@@ -8,6 +8,7 @@
 #include "engine/base/crc32c.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/cpu_costs.h"
 #include "engine/storage/read_twice.h"
 #include "engine/wal/segment.h"
 
@@ -190,6 +191,7 @@ absl::Status PageStore::ReadMap(const Head& head) {
 absl::Status PageStore::Read(const Extent& extent, std::string* out) {
   const std::size_t bytes = extent.pages * page_bytes_;
   WR_RETURN_IF_ERROR(file_->ReadAt(extent.page * page_bytes_, bytes, out));
+  env_->cpu->Charge(cpu::Load(bytes));
   return out->size() == bytes
              ? absl::OkStatus()
              : PageDamage(extent, "beyond the end of the file");
@@ -208,6 +210,7 @@ absl::Status PageStore::ReadChecked(const Extent& extent, std::size_t bytes,
 }
 
 absl::Status PageStore::Write(std::uint64_t offset, Slice bytes) {
+  env_->cpu->Charge(cpu::Encode(bytes.size()));
   WR_RETURN_IF_ERROR(file_->WriteAt(offset, bytes));
   stats_.bytes_written += bytes.size();
   return absl::OkStatus();
@@ -447,6 +450,8 @@ Edit::~Edit() {
 
 absl::StatusOr<Pointer> Edit::WriteNode(int level,
                                         absl::Span<const Entry> entries) {
+  store_->env_->cpu->Charge(cpu::kNodeEntry *
+                            static_cast<Nanos>(entries.size()));
   Pointer like{.level = level};
   for (const Entry& entry : entries) {
     like.entries += level == 0 ? 1 : entry.child.entries;

@@ -4,6 +4,7 @@
 
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/cpu_costs.h"
 #include "engine/storage/device_file.h"
 #include "engine/storage/lsm/filter.h"
 #include "engine/storage/read_twice.h"
@@ -147,6 +148,7 @@ absl::Status Table::Get(Slice key, std::uint64_t hash, Found* found,
   *found = Found::kNothing;
   WR_RETURN_IF_ERROR(Open());
   if (index_.size() > 0 && MayContain(filter_, hash)) {
+    space_->cpu->Charge(cpu::kSearch);
     const std::size_t block = index_.Find(key);
     WR_RETURN_IF_ERROR(ReadBlock(block, nullptr, pin));
     if (!FindInBlock(pin->contents(), key, found, value)) {
@@ -206,6 +208,7 @@ absl::Status Table::ReadBlock(std::size_t block, ReadAhead* ahead,
 absl::Status Table::ReadContents(std::size_t block, ReadAhead* ahead,
                                  CachedBlock* out) {
   WR_RETURN_IF_ERROR(ReadSection(block, ahead, &out->bytes));
+  space_->cpu->Charge(cpu::Load(out->bytes.size()));
   std::string decompressed;
   const absl::StatusOr<Slice> contents =
       OpenSection(meta_.number, index_.place(block).offset, out->bytes,
@@ -217,6 +220,7 @@ absl::Status Table::ReadContents(std::size_t block, ReadAhead* ahead,
   }
   out->contents = *contents;
   if (!decompressed.empty()) {
+    space_->cpu->Charge(cpu::Decompress(decompressed.size()));
     out->bytes = std::move(decompressed);
     out->contents = out->bytes;
   }

@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
+#include "engine/env/env.h"
 #include "engine/env/file_system.h"
 #include "engine/storage/clock_ring.h"
 #include "engine/storage/lsm/block.h"
@@ -63,9 +64,10 @@ class OpenTables {
 
 // State shared by all tables of one engine.
 struct TableSpace {
-  TableSpace(env::FileSystem* file_system, std::string path,
-             const Options& lsm_options)
+  TableSpace(env::FileSystem* file_system, env::Cpu* processor,
+             std::string path, const Options& lsm_options)
       : files(file_system),
+        cpu(processor),
         directory(std::move(path)),
         options(lsm_options),
         cache(lsm_options.cache_bytes),
@@ -75,6 +77,7 @@ struct TableSpace {
   }
 
   env::FileSystem* const files;
+  env::Cpu* const cpu;
   const std::string directory;
   const Options options;
   BlockCache cache;

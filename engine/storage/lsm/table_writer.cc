@@ -6,6 +6,7 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/cpu_costs.h"
 #include "engine/storage/lsm/filter.h"
 #include "engine/storage/lsm/table.h"
 
@@ -47,6 +48,7 @@ absl::Status TableWriter::Add(const Entry& entry) {
   if (space_->options.bloom_bits > 0 && !left_out) {
     hashes_.push_back(Hash64(entry.key));
   }
+  space_->cpu->Charge(cpu::kTableEntry);
   block_.Add(entry);
   return absl::OkStatus();
 }
@@ -61,6 +63,8 @@ absl::Status TableWriter::FinishBlock() {
 }
 
 std::uint32_t TableWriter::AddSection(Slice contents, Zstd* zstd) {
+  space_->cpu->Charge(cpu::Encode(contents.size()) +
+                      (zstd == nullptr ? 0 : cpu::Compress(contents.size())));
   const std::size_t before = pending_.size();
   AppendSection(number_, offset_, contents, zstd, &pending_);
   const std::size_t bytes = pending_.size() - before;

@@ -7,6 +7,7 @@
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/cpu_costs.h"
 #include "engine/storage/sqlite/free_pages.h"
 #include "engine/storage/sqlite/page_checksum.h"
 #include "engine/wal/segment.h"
@@ -82,6 +83,7 @@ class SnapshotIterator : public Iterator {
       return connection->Scan(from, &rows_, &end_);
     });
     if (!status_.ok()) rows_.clear();
+    ChargeRows();
   }
 
   void ReadBack(const Slice* before) {
@@ -89,8 +91,13 @@ class SnapshotIterator : public Iterator {
       return connection->ScanBack(before, &rows_);
     });
     if (!status_.ok()) rows_.clear();
+    ChargeRows();
     row_ = rows_.empty() ? 0 : rows_.size() - 1;
     end_ = rows_.empty();
+  }
+
+  void ChargeRows() {
+    engine_->env_->cpu->Charge(cpu::kSqlRow * static_cast<Nanos>(rows_.size()));
   }
 
   SqliteEngine* const engine_;
@@ -192,6 +199,8 @@ absl::Status SqliteEngine::Consume(WriteBatch* batch, SequenceNumber seq,
   for (const Write& write : batch->writes()) {
     bytes_since_checkpoint_ += write.key.size() + write.value.size();
   }
+  env_->cpu->Charge(cpu::kSqlWrite *
+                    static_cast<Nanos>(batch->writes().size()));
   // Lock before other fibers can see the batch. Otherwise a reader could commit
   // it without a sync, and the commit here would have nothing to write and
   // sync.
@@ -259,6 +268,7 @@ absl::Status SqliteEngine::Commit(bool synced) {
   DatabaseState state{.sequence = committed_.sequence, .keys = keys_};
   if (executed_ > 0) state.sequence = pending_[executed_ - 1].seq;
   if (barrier_) barrier_(state.sequence);
+  env_->cpu->Charge(cpu::kSqlCommit);
   const absl::Status status = Run([&] {
     WR_RETURN_IF_ERROR(EnsureTransaction(synced));
     return writer_->Commit(state);
@@ -304,6 +314,7 @@ absl::StatusOr<std::optional<Slice>> SqliteEngine::Find(Slice key,
                                                         std::string* buffer) {
   env::MutexLock lock(&writer_mutex_);
   WR_RETURN_IF_ERROR(ExecuteUpTo(newest_, /*synced=*/true));
+  env_->cpu->Charge(cpu::kSqlLookup);
   bool found = false;
   const absl::Status read =
       Run([&] { return writer_->Get(key, buffer, &found); });
@@ -355,6 +366,7 @@ bool SqliteEngine::WriterShows(const Snapshot& snapshot) const {
 
 absl::Status SqliteEngine::ReadFrom(
     Snapshot* snapshot, absl::FunctionRef<absl::Status(Connection*)> read) {
+  env_->cpu->Charge(cpu::kSqlLookup);
   if (WriterShows(*snapshot)) {
     env::MutexLock lock(&writer_mutex_);
     if (WriterShows(*snapshot)) {  // it may have been pinned meanwhile
@@ -469,6 +481,7 @@ absl::Status SqliteEngine::PrepareStage() {
 }
 
 absl::Status SqliteEngine::Stage(const WriteBatch& run) {
+  env_->cpu->Charge(cpu::kSqlWrite * static_cast<Nanos>(run.writes().size()));
   env::MutexLock lock(&writer_mutex_);
   absl::Status status = PrepareStage();
   if (status.ok()) status = Run([&] { return writer_->Stage(run); });

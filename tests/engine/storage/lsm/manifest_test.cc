@@ -31,7 +31,9 @@ Edit EditOf(std::uint64_t sequence) {
 // is needed.
 class ManifestTest : public ::testing::Test {
  protected:
-  ManifestTest() : space_(&disk_, "/db", Options()), manifest_(&space_) {
+  ManifestTest()
+      : space_(&disk_, /*processor=*/nullptr, "/db", Options()),
+        manifest_(&space_) {
     EXPECT_TRUE(disk_.MakeDirectory("/db").ok());
     EXPECT_TRUE(manifest_.Rewrite(EditOf(1)).ok());
     EXPECT_TRUE(manifest_.Append(EditOf(2)).ok());

@@ -37,7 +37,7 @@ class TablesTest : public ::testing::Test {
  protected:
   TablesTest() {
     EXPECT_TRUE(disk_.MakeDirectory("/db").ok());
-    space_ = std::make_shared<TableSpace>(&disk_, "/db", TinyOptions());
+    space_ = std::make_shared<TableSpace>(&disk_, &cpu_, "/db", TinyOptions());
   }
   RunRef Write(std::uint64_t number, const Model& model,
                const KeyRanges& ranges = {}) {
@@ -72,6 +72,9 @@ class TablesTest : public ::testing::Test {
     return model;
   }
 
+  struct FreeCpu : env::Cpu {
+    void Charge(Nanos) override {}
+  } cpu_;
   testing::FakeDisk disk_;
   std::shared_ptr<TableSpace> space_;
 };
@@ -147,7 +150,7 @@ TEST_F(TablesTest, TheOrderInWhichTablesAreReleasedLeavesNoTrace) {
     for (std::uint64_t i = 0; i < 400; ++i) model[KeyOf(i)] = "v";
     const std::string path = backwards ? "/backwards" : "/forwards";
     EXPECT_TRUE(disk_.MakeDirectory(path).ok());
-    space_ = std::make_shared<TableSpace>(&disk_, path, TinyOptions());
+    space_ = std::make_shared<TableSpace>(&disk_, &cpu_, path, TinyOptions());
     RunRef run = Write(1, model);
     for (int i = 0; i < 2; ++i) Merged({run});  // fills the cache
     Tables released = run->Overlapping(KeyOf(0), KeyOf(200));
