@@ -15,8 +15,8 @@ Wal::Wal(const WalOptions& options, std::string directory, env::Env* env,
                                           listener)) {}
 
 Wal::~Wal() {
-  // After a crash the writer fiber has been unwound and has released its
-  // reference. Then nothing of `env` may be called any more.
+  // After a crash the fibers have been unwound and have released their
+  // references. Then nothing of `env` may be called any more.
   if (writer_.use_count() > 1) writer_->Close();
 }
 
@@ -24,6 +24,10 @@ absl::StatusOr<Recovered> Wal::Open(RecordSink* sink,
                                     std::optional<WalId> expected) {
   WR_ASSIGN_OR_RETURN(Recovered found, writer_->Open(sink, expected));
   writer_->env()->fibers->Spawn("wal", [writer = writer_] { writer->Run(); });
+  if (writer_->syncs_in_background()) {
+    writer_->env()->fibers->Spawn("wal.sync",
+                                  [writer = writer_] { writer->RunSyncs(); });
+  }
   return found;
 }
 

@@ -48,6 +48,8 @@ WalWriter::WalWriter(const WalOptions& options, std::string directory,
       env_(env),
       listener_(listener),
       wake_(env->fibers),
+      wake_syncs_(env->fibers),
+      syncing_(env->fibers),
       queue_(options, env->files->Device()) {
   WR_CHECK(listener != nullptr);
   WR_CHECK(options_.segment > kSegmentHeaderBytes);
@@ -175,24 +177,40 @@ void WalWriter::Resume() {
 void WalWriter::Run() {
   while (true) {
     if (queue_.empty() && !closing_) OnQueueDrained();
-    while (queue_.empty() && !sync_due_ && !closing_) wake_.Wait();
+    const auto sync_failed = [this] {
+      return !sync_error_.ok() && status_.ok();
+    };
+    while (queue_.empty() && !sync_failed() && !closing_) wake_.Wait();
     if (closing_) return;
+    if (sync_failed()) {
+      resumable_ = false;
+      Latch(sync_error_);
+      continue;
+    }
     if (options_.sync == SyncPolicy::kGroup && queue_.size() == 1) {
       WaitForMore();
       if (closing_) return;
     }
-    absl::Status done = absl::OkStatus();
-    if (!queue_.empty()) {
-      WorkItem item = queue_.Pop();
-      busy_ = true;
-      done = Process(&item);
-    } else if (sync_due_) {
-      done = SyncFile();
-      if (done.ok()) ArmMarker();
-    }
+    WorkItem item = queue_.Pop();
+    busy_ = true;
+    const absl::Status done = Process(&item);
     if (closing_) return;
     if (!done.ok()) Latch(done);
   }
+}
+
+void WalWriter::RunSyncs() {
+  while (sync_error_.ok()) {
+    while (!sync_due_ && !closing_) wake_syncs_.Wait();
+    const env::MutexLock lock(&syncing_);
+    if (closing_) return;
+    sync_due_ = false;
+    if (!status_.ok()) continue;
+    sync_error_ = SyncWritten();
+    if (closing_) return;
+    if (sync_error_.ok() && status_.ok()) ArmMarker();
+  }
+  wake_.WakeOne();
 }
 
 void WalWriter::OnQueueDrained() {
@@ -237,11 +255,11 @@ absl::Status WalWriter::Process(WorkItem* item) {
     }
     case WorkItem::Kind::kRoll:
       return Roll(*item);
-    case WorkItem::Kind::kAction:
-      if (options_.sync != SyncPolicy::kNone && synced_ < written_) {
-        WR_RETURN_IF_ERROR(SyncFile());
-      }
-      return item->action();
+    case WorkItem::Kind::kAction: {
+      const env::MutexLock lock(&syncing_);
+      WR_RETURN_IF_ERROR(SyncWritten());
+      return closing_ ? absl::OkStatus() : item->action();
+    }
   }
   return absl::OkStatus();
 }
@@ -306,8 +324,13 @@ absl::Status WalWriter::Prefill(const WorkItem& group) {
   return UnknownOutcome(wrote, "write");
 }
 
+absl::Status WalWriter::SyncWritten() {
+  WR_RETURN_IF_ERROR(sync_error_);
+  const bool needed = options_.sync != SyncPolicy::kNone && synced_ < written_;
+  return needed && !closing_ ? SyncFile() : absl::OkStatus();
+}
+
 absl::Status WalWriter::SyncFile(std::optional<absl::Status> done) {
-  sync_due_ = false;
   // The sync makes durable only what was written before it began.
   const Lsn target = written_;
   const Lsn proving = proving_;
@@ -344,6 +367,9 @@ void WalWriter::Prove(const WorkItem& group) {
 absl::Status WalWriter::TakeBack(const WorkItem& item,
                                  const absl::Status& cause) {
   WR_MARK(kWalNoSpace);
+  const env::MutexLock lock(&syncing_);
+  if (closing_) return absl::OkStatus();
+  WR_RETURN_IF_ERROR(sync_error_);
   filled_ = 0;
   absl::Status undone = file_->Truncate(item.offset);
   if (undone.ok()) undone = file_->DataSync();
@@ -358,9 +384,9 @@ absl::Status WalWriter::TakeBack(const WorkItem& item,
 }
 
 absl::Status WalWriter::Roll(const WorkItem& item) {
-  if (options_.sync != SyncPolicy::kNone && synced_ < written_) {
-    WR_RETURN_IF_ERROR(SyncFile());
-  }
+  const env::MutexLock lock(&syncing_);
+  WR_RETURN_IF_ERROR(SyncWritten());
+  if (closing_) return absl::OkStatus();
   const SegmentHeader header{.wal = id_,
                              .number = item.segment,
                              .start = item.begin,
@@ -428,7 +454,6 @@ void WalWriter::Latch(const absl::Status& status) {
   const RecoveredSegment& segment = segments_.back();
   queue_.Restart(id_, segment.number,
                  kSegmentHeaderBytes + (written_ - segment.start), written_);
-  sync_due_ = false;
   if (env_->trace->on(env::Component::kLog)) {
     env_->trace->Log(env::Component::kLog, "wal.latch", status.message());
   }
@@ -441,6 +466,7 @@ void WalWriter::Close() {
   env_->fibers->CancelTimer(interval_timer_);
   env_->fibers->CancelTimer(marker_timer_);
   wake_.WakeAll();
+  wake_syncs_.WakeAll();
 }
 
 void WalWriter::OnTimer(std::uint64_t cookie) {
@@ -450,7 +476,7 @@ void WalWriter::OnTimer(std::uint64_t cookie) {
   if (closing_ || !status_.ok()) return;
   if (cookie == kIntervalTimer) {
     sync_due_ = synced_ < written_;
-    wake_.WakeOne();
+    wake_syncs_.WakeOne();
     return;
   }
   WR_CHECK(cookie == kMarkerTimer);

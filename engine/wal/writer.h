@@ -28,7 +28,13 @@ class WalWriter : public env::TimerTarget {
                                  std::optional<WalId> expected);
   // The writer fiber's body: returns after Close().
   void Run();
-  // Ends Run() at its next step. The listener is not called any more.
+  // The body of a second fiber for kInterval, so that writes go on during a
+  // sync. Returns after Close().
+  void RunSyncs();
+  bool syncs_in_background() const {
+    return options_.sync == SyncPolicy::kInterval;
+  }
+  // Ends both fibers at their next step. The listener is not called any more.
   void Close();
 
   RecordPlace Submit(Promise promise, Slice head, Slice body);
@@ -64,6 +70,9 @@ class WalWriter : public env::TimerTarget {
   absl::Status Roll(const WorkItem& item);
   // `done` is the result of the sync if the last write already included one.
   absl::Status SyncFile(std::optional<absl::Status> done = std::nullopt);
+  // Syncs what was written, unless the policy is kNone. REQUIRES: syncing_ is
+  // locked.
+  absl::Status SyncWritten();
   absl::Status TakeBack(const WorkItem& item, const absl::Status& cause);
   void RemoveBefore(Lsn lsn);
 
@@ -78,6 +87,9 @@ class WalWriter : public env::TimerTarget {
   env::Env* const env_;
   WalListener* listener_;  // null once closed
   env::WaitQueue wake_;
+  env::WaitQueue wake_syncs_;
+  // Keeps RunSyncs out while Run syncs, truncates or replaces file_.
+  env::Mutex syncing_;
   GroupQueue queue_;
 
   WalId id_;
@@ -97,6 +109,9 @@ class WalWriter : public env::TimerTarget {
   bool resumable_ = false;
   bool closing_ = false;
   bool sync_due_ = false;  // kInterval: the time for a sync has come
+  // An error of RunSyncs, which Run latches between two writes. No later sync
+  // may be trusted: it can succeed although this one has lost data.
+  absl::Status sync_error_;
   env::TimerId interval_timer_;
 
   // Each record stores the LSN up to which the WAL was durable, so that
