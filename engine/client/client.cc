@@ -41,6 +41,10 @@ constexpr Nanos kMinRepeatAfter = 20 * kMillisecond;
 // A write that cannot be sent again is given up after this many timeouts. By
 // then a live coordinator has answered, if only with an error.
 constexpr Nanos kTimeoutsOfLastAttempt = 3;
+// After a broken connection, a pause is at most this fraction of the time that
+// has passed, so the client notices a new leader at most that much later.
+constexpr Nanos kPausesAfterBreak = 8;
+constexpr Nanos kMinPauseAfterBreak = 10 * kMillisecond;
 // Under load, some key of a range may always be locked. So a query waits for
 // locks only this many times. Then it starts again with a pin (query_runner.h).
 constexpr std::uint32_t kQueryWaits = 4;
@@ -354,6 +358,7 @@ void Client::AfterWithheld(Requests::iterator it) {
 
 void Client::SendAttempt(RequestSeq seq, Pending& request) {
   request.sent = env_->clock->Monotonic();
+  if (request.sent < request.broken_until) ++request.after_break;
   Transmit(seq, request, AttemptTimeout(request));
 }
 
@@ -469,7 +474,16 @@ Nanos Client::Backoff(std::uint32_t attempts) {
 // The queue of an overloaded node needs time to drain, even if the options ask
 // for no backoff.
 Nanos Client::Pause(const Pending& request) {
-  Nanos pause = Backoff(request.attempts + request.withheld);
+  Nanos pause = 0;
+  if (IsAfterBreak(request)) {
+    const Nanos passed = env_->clock->Monotonic() - request.broken_until +
+                         options_.attempt_timeout;
+    const Nanos bound =
+        std::max(kMinPauseAfterBreak, passed / kPausesAfterBreak);
+    pause = backoff_.Between(bound / 2, bound);
+  } else {
+    pause = Backoff(request.attempts + request.withheld - request.after_break);
+  }
   if (request.last_refusal == Outcome::kOverloaded) {
     const Nanos bound = options_.attempt_timeout / 4;
     pause = std::max(pause, backoff_.Between(bound / 2, bound));
@@ -515,6 +529,46 @@ void Client::OnTimer(std::uint64_t cookie) {
   const NodeId next = router_.Next(request.operation, request.target, kNoNode,
                                    env_->clock->Monotonic(), &request.search);
   Retry(it, next, /*prompt=*/true);
+}
+
+// ---- broken connections ----
+
+void Client::OnDisconnected(NodeId node) {
+  const bool expected = router_.IsSilent(node);
+  // The sink may submit operations, which changes pending_.
+  std::vector<RequestSeq> broken;
+  for (const auto& [seq, request] : pending_) {
+    if (request.target == node && !request.waiting) broken.push_back(seq);
+  }
+  for (const RequestSeq seq : broken) {
+    const auto it = pending_.find(seq);
+    if (it != pending_.end()) OnBroken(it, expected);
+  }
+}
+
+void Client::OnBroken(Requests::iterator it, bool expected) {
+  Pending& request = it->second;
+  // Such an operation ends with its timeout. Otherwise the caller's operations
+  // would fail in a tight loop while the node is down, each with an unknown
+  // outcome.
+  const bool last = !HasAttemptsLeft(request) || !MaySendAgain(request);
+  if (last && expected) return;
+  const Nanos now = env_->clock->Monotonic();
+  const NodeId node = request.target;
+  router_.OnSilence(node, request.sent, now);
+  boots_.erase(node);
+  const NodeId next =
+      router_.Next(request.operation, node, kNoNode, now, &request.search);
+  if (last) return GiveUp(it);
+  if (!IsAfterBreak(request)) {
+    request.broken_until = request.sent + options_.attempt_timeout;
+  }
+  Retry(it, next, /*prompt=*/!expected);
+}
+
+bool Client::IsAfterBreak(const Pending& request) const {
+  return request.broken_until != 0 &&
+         env_->clock->Monotonic() < request.broken_until;
 }
 
 // ---- answers ----
@@ -623,7 +677,10 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
     router_.OnReadFailed(from, env_->clock->Monotonic());
   }
   // The search follows each hint only once, so the attempts stay limited.
-  if (outcome == Outcome::kNotLeader && next == reply.hint) ++request.followed;
+  if (outcome == Outcome::kNotLeader && next == reply.hint &&
+      request.sent >= request.broken_until) {
+    ++request.followed;
+  }
   const bool prompt = !overloaded && next == reply.hint &&
                       ++request.redirects <= options_.prompt_redirects;
   Retry(it, next, prompt);
@@ -681,9 +738,11 @@ bool Client::MaySendAgain(const Pending& request) const {
 }
 
 bool Client::HasAttemptsLeft(const Pending& request) const {
-  const std::uint32_t free =
-      request.locked + request.other_boot + request.followed + request.repeats;
-  return request.attempts + request.withheld - free < options_.max_attempts;
+  const std::uint32_t free = request.locked + request.other_boot +
+                             request.followed + request.repeats +
+                             request.after_break;
+  return std::uint64_t{request.attempts} + request.withheld <
+         std::uint64_t{options_.max_attempts} + free;
 }
 
 void Client::Retry(Requests::iterator it, NodeId next, bool prompt) {

@@ -29,6 +29,9 @@
 //     and the timeout runs on.
 //  9. A request for locks waits for at most half of its deadline. Otherwise an
 //     overloaded key would go only to transactions without time to commit.
+// 10. If the connection breaks, the attempt stays open, but the client does not
+//     wait for its timeout. It looks for another node during the rest of that
+//     time, and these attempts do not count toward max_attempts.
 //
 // The client opens a session before the first operation, and again, with a new
 // client id, when the cluster does not know the session any more. Sequence
@@ -79,6 +82,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   void SetNodes(std::vector<NodeId> nodes);
 
   void OnMessage(NodeId from, Slice bytes) override;
+  void OnDisconnected(NodeId node) override;
 
   std::size_t outstanding() const { return pending_.size() + queued_.size(); }
   ClientId session() const { return client_; }
@@ -101,6 +105,10 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
     std::uint32_t followed = 0;  // attempts that followed a hint to the leader
     std::uint32_t repeats = 0;   // attempts before a timeout (rule 8)
     bool repeat_due = false;     // the timer is set for such an attempt
+    // Rule 10: when the broken attempt would have timed out (0: none broke),
+    // and the attempts that were sent before then.
+    Nanos broken_until = 0;
+    std::uint32_t after_break = 0;
     Router::Search search;
     // Attempts that may have been executed or may still be.
     absl::InlinedVector<std::uint32_t, 4> open;
@@ -160,6 +168,9 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   void OnReply(NodeId from, wire::ClientReply reply);
   void OnRefused(Requests::iterator it, NodeId from,
                  const wire::ClientReply& reply);
+  // `expected`: the node had already failed to respond.
+  void OnBroken(Requests::iterator it, bool expected);
+  bool IsAfterBreak(const Pending& request) const;
   // Sends the request to the same node again, after a short pause.
   void AwaitUnlock(Requests::iterator it);
   Requests::iterator Renumber(Requests::iterator it);

@@ -42,6 +42,7 @@ class DirectoryClient final : private CompletionSink {
 
   void Start();
   void OnMessage(NodeId from, Slice bytes) { client_.OnMessage(from, bytes); }
+  void OnDisconnected(NodeId node) { client_.OnDisconnected(node); }
 
   // Sets the replicas of group 1. Use it if the caller has a newer list than
   // known().

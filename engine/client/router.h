@@ -60,6 +60,8 @@ class Router {
   // took, or a client with one operation at a time would do nothing else.
   void OnWaitedInVain(NodeId node, Nanos waited, Nanos now);
   void OnHeard(NodeId node);
+  // True after OnSilence, until OnHeard.
+  bool IsSilent(NodeId node) const { return silent_.contains(node); }
   // Call when `node` has executed `operation`.
   void OnAnswered(const Operation& operation, NodeId node);
   // Call after a change of options.nodes.

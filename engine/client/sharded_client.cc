@@ -169,6 +169,11 @@ void ShardedClient::OnMessage(NodeId from, Slice bytes) {
   if (lane != lanes_.end()) lane->second->OnMessage(from, bytes);
 }
 
+void ShardedClient::OnDisconnected(NodeId node) {
+  if (sharded()) directory_->OnDisconnected(node);
+  for (const auto& [group, lane] : lanes_) lane->OnDisconnected(node);
+}
+
 void ShardedClient::OnCompleted(Completion& completion) {
   if (completion.fate == Fate::kOk) awaited_since_[completion.group] = 0;
   const bool elsewhere = completion.fate == Fate::kFailed &&

@@ -82,6 +82,7 @@ class ShardedClient final : public env::MessageReceiver,
   DirectoryClient& directory() { return *directory_; }
 
   void OnMessage(NodeId from, Slice bytes) override;
+  void OnDisconnected(NodeId node) override;
 
  private:
   Client& LaneOf(GroupId group) const;

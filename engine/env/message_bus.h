@@ -28,6 +28,11 @@ class MessageReceiver {
   virtual ~MessageReceiver() = default;
   // Called as a handler: must not yield. `bytes` is valid only during the call.
   virtual void OnMessage(NodeId from, Slice bytes) = 0;
+  // Tells a client that its connection to `node` was reset or refused, as it is
+  // when the node's process has ended. Earlier messages may have been handled,
+  // but will probably get no response. This is only a hint: after a power loss
+  // or a partition, there is no such call. Called as a handler.
+  virtual void OnDisconnected(NodeId /*node*/) {}
 };
 
 class MessageBus {

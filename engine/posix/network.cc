@@ -172,6 +172,20 @@ void Network::Deliver(NodeId from, NodeId to, Slice bytes, Nanos arrived) {
   party->second->OnMessage(from, bytes);
 }
 
+void Network::ReportDisconnected(NodeId peer) {
+  if (!disconnected_.insert(peer).second) return;
+  loop_->Post([this, peer] {
+    disconnected_.erase(peer);
+    // A receiver may add or remove parties.
+    for (auto it = parties_.begin(); it != parties_.end();) {
+      const auto [party, receiver] = *it;
+      if (IsClient(party) && receiver != nullptr)
+        receiver->OnDisconnected(peer);
+      it = parties_.upper_bound(party);
+    }
+  });
+}
+
 std::string Network::TakeBuffer() {
   if (buffers_.empty()) return {};
   std::string buffer = std::move(buffers_.back());

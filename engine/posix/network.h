@@ -37,6 +37,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -129,6 +130,8 @@ class Network {
   void DeliverLocal();
   // `arrived`: the message has been at this machine at least since then.
   void Deliver(NodeId from, NodeId to, Slice bytes, Nanos arrived);
+  // Soon calls OnDisconnected(peer) for the clients of this process.
+  void ReportDisconnected(NodeId peer);
   std::string TakeBuffer();
   void KeepBuffer(std::string buffer);
   Socket::Tls TlsFor(TlsStream::Role role) const {
@@ -152,6 +155,7 @@ class Network {
   Nanos arrived_ = 0;  // of the message that is being delivered
   std::map<NodeId, env::MessageReceiver*> parties_;
   std::deque<LocalMessage> local_;  // between parties of this process
+  std::set<NodeId> disconnected_;   // peers that are about to be reported
   std::vector<std::string> buffers_;
   std::map<NodeId, std::unique_ptr<PeerLink>> links_;
   std::map<NodeId, std::unique_ptr<PeerLink>> ahead_links_;

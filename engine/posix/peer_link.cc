@@ -89,6 +89,10 @@ void PeerLink::Send(NodeId from, NodeId to, Slice bytes) {
   ++queued_;
   if (connected()) return socket_->Flush();
   if (state_ == State::kIdle) Dial();
+  // The client should not wait for the next attempt to connect.
+  if (state_ == State::kWaiting && IsClient(from)) {
+    network_->ReportDisconnected(peer_);
+  }
 }
 
 void PeerLink::Dial() {
@@ -188,6 +192,7 @@ void PeerLink::Break(const absl::Status& why) {
                                why.ok() ? "closed" : why.message()));
   }
   state_ = State::kWaiting;
+  network_->ReportDisconnected(peer_);
   network_->loop_->CancelTimer(timer_);
   if (socket_ != nullptr) {
     // The socket itself may have called Break, so destroy the socket later.

@@ -58,6 +58,7 @@ SimNetwork::SimNetwork(World* world, const NetworkOptions& options)
 
 SimNetwork::~SimNetwork() {
   for (Link& link : links_) {
+    world_->Cancel(link.reset);
     for (const Message* message = link.in_flight.head(); message != nullptr;
          message = message->next) {
       world_->Cancel(message->event);
@@ -144,6 +145,7 @@ void SimNetwork::Attach(SimBus* bus) {
   WR_CHECK(bus->party_ != kNoIndex);
   WR_CHECK(parties_[bus->party_].bus == nullptr);
   parties_[bus->party_].bus = bus;
+  parties_[bus->party_].refuses = false;
   // While the receiver was down, its arrival events belonged to no node (see
   // ScheduleArrival). Schedule them again for the receiver, so that they wait
   // if its new incarnation is paused or busy.
@@ -358,6 +360,10 @@ inline void SimNetwork::Arrive(Message* message) {
   const Link& link = links_[message->link];
   if (parties_[link.to_party].bus == nullptr) {
     Lose(message, "receiver down");
+    if (parties_[link.to_party].refuses && link.cuts == 0 &&
+        link.from_party >= server_count_) {
+      SendReset(link.to_party, link.from_party);
+    }
   } else if (link.cuts > 0) {
     CountStopped(link);
     Lose(message, "cut");
@@ -385,6 +391,48 @@ void SimNetwork::Lose(Message* message, Slice why) {
   pool_.Free(message);
 }
 
+void SimNetwork::RefuseConnections(NodeId server) {
+  const std::uint32_t index = PartyIndex(server);
+  WR_CHECK(index < server_count_ && parties_[index].bus == nullptr);
+  if (!fifo_) return;
+  parties_[index].refuses = true;
+  for (std::uint32_t to = server_count_; to < parties_.size(); ++to) {
+    SendReset(index, to);
+  }
+}
+
+void SimNetwork::SendReset(std::uint32_t server, std::uint32_t client) {
+  const std::uint32_t index = LinkIndex(server, client);
+  Link& link = links_[index];
+  const SimBus* const bus = parties_[client].bus;
+  if (bus == nullptr || link.reset != EventId{}) return;
+  const std::uint64_t ordinal = link.sent++;
+  if (link.cuts > 0 || link.holds > 0 || DrawLoss(link, ordinal)) return;
+  const Nanos now = world_->now();
+  const Nanos arrives = now + TravelTime(link, ordinal, now, 0, /*ahead=*/true);
+  link.reset = world_->Schedule({.at = std::max(arrives, link.last_arrival),
+                                 .kind = EventKind::kDelivery,
+                                 .node = link.to,
+                                 .incarnation = bus->incarnation_,
+                                 .op = 0,  // no message has this id
+                                 .fn = &SimNetwork::OnReset,
+                                 .object = this,
+                                 .arg = index});
+}
+
+void SimNetwork::OnReset(void* object, std::uint64_t index) {
+  auto* const network = static_cast<SimNetwork*>(object);
+  Link& link = network->links_[index];
+  link.reset = {};
+  const Party& client = network->parties_[link.to_party];
+  if (link.cuts > 0 || client.bus->receiver_ == nullptr) return;
+  if (network->Traced(link.to_party)) {
+    client.trace->Log(env::Component::kNetwork, "conn.reset",
+                      absl::StrCat("from ", NodeName(link.from)));
+  }
+  client.bus->receiver_->OnDisconnected(link.from);
+}
+
 // Messages on the wire still arrive; those that had not left are lost.
 void SimNetwork::SenderDied(std::uint32_t index) {
   Link& link = links_[index];
@@ -403,6 +451,7 @@ void SimNetwork::SenderDied(std::uint32_t index) {
 
 void SimNetwork::ReceiverDied(std::uint32_t index) {
   Link& link = links_[index];
+  world_->Cancel(std::exchange(link.reset, {}));
   Message* message = link.in_flight.head();
   while (message != nullptr) {
     Message* const next = message->next;

@@ -15,6 +15,7 @@
 //     are lost, and so are those that it had received and not yet handled;
 //   * the sender's death loses only messages that had not left yet; those on
 //     the wire still arrive;
+//   * clients are told if only a server's process has died (RefuseConnections);
 //   * loss and duplication, if a scenario asks for them, hit single messages.
 //     This is harsher than TCP, which sends a lost segment again.
 // With the order `any`, messages are datagrams, and nothing is reset. A message
@@ -110,6 +111,12 @@ class SimNetwork {
   void RemoveFault(LinkFaultId id);
   const LinkFaultEffect& effect(LinkFaultId id) const;
 
+  // Call it when the process of `server` has ended but its machine runs on.
+  // Each client gets a reset (env::MessageReceiver::OnDisconnected), and
+  // another for each message that arrives before the server is back. A reset
+  // travels like a message. Does nothing with the order `any`.
+  void RefuseConnections(NodeId server);
+
   // ---- introspection ----
   const NetworkStats& stats() const { return stats_; }
   std::uint64_t in_flight() const { return pool_.live(); }
@@ -145,6 +152,7 @@ class SimNetwork {
     Nanos last_arrival = 0;  // fifo: no message arrives earlier
     std::uint32_t cuts = 0;  // number of active cut faults
     std::uint32_t holds = 0;
+    EventId reset;  // a reset on its way; 0: none
     MessageList in_flight;
     MessageList held;
     // Indexes into faults_, in the order they were added. Usually empty.
@@ -155,7 +163,8 @@ class SimNetwork {
     NodeId id;
     SimBus* bus = nullptr;  // null while down
     env::Trace* trace = nullptr;
-    Nanos port_free = 0;  // when its port has sent all queued messages
+    Nanos port_free = 0;   // when its port has sent all queued messages
+    bool refuses = false;  // see RefuseConnections
   };
 
   struct ActiveFault {
@@ -259,6 +268,8 @@ class SimNetwork {
   // Counts a message that an active cut has stopped.
   void CountStopped(const Link& link);
   void Reset(std::uint32_t link, LinkFaultEffect* effect);
+  void SendReset(std::uint32_t server, std::uint32_t client);
+  static void OnReset(void* network, std::uint64_t link);
   void ReceiverDied(std::uint32_t link);
   void SenderDied(std::uint32_t link);
 

@@ -148,6 +148,7 @@ DeathReport Cluster::Kill(NodeId node, Death death,
     const Incarnation incarnation = process->runtime().incarnation();
     TellGroups(node, [&](GroupWatch* watch) { ShowState(process, watch); });
     report = process->Kill(death, choice);
+    if (death == Death::kProcess) network_.RefuseConnections(node);
     process->node_disk().NotifyDataLoss();
     const DeathNotice notice{.node = node,
                              .incarnation = incarnation,
