@@ -70,6 +70,10 @@ const PathCall* CausalPath::CallBetween(NodeId a, NodeId b) const {
 
 void CausalPath::OnTrace(const TraceLine& line) {
   if (line.component != env::Component::kNetwork) return;
+  if (line.word == "conn.reset") {
+    received_ = absl::StrCat("a connection reset by ", SenderOf(line.detail));
+    return;
+  }
   const std::string id = MessageOf(line.detail);
   if (line.word == "msg.send") {
     sent_[id] = {.from = line.node, .sent = line.at};
