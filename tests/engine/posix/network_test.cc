@@ -26,7 +26,9 @@ constexpr NodeId kN2{2};
 class Ear final : public env::MessageReceiver {
  public:
   void OnMessage(NodeId, Slice bytes) override { heard.emplace_back(bytes); }
+  void OnDisconnected(NodeId node) override { disconnected.push_back(node); }
   std::vector<std::string> heard;
+  std::vector<NodeId> disconnected;
 };
 
 class NetworkTest : public testing::Test {
@@ -100,6 +102,24 @@ TEST_F(NetworkTest, AConnectionComesBackWhenThePeerDoes) {
     return ear.heard.size() > 1;
   });
   EXPECT_EQ(ear.heard[1], "after");
+}
+
+TEST_F(NetworkTest, AClientLearnsThatItsPeerHasEnded) {
+  const auto n1 = Make(kN1);
+  auto n2 = Make(kN2);
+  n1->SetPeer(kN2, n2->listens_on());
+  Ear ear;
+  const auto client = n1->Join(FirstClientOf(kN1));
+  client->SetReceiver(&ear);
+  client->Send(kN2, "request");
+  RunUntil([&] { return n1->connected(kN2); });
+  EXPECT_TRUE(ear.disconnected.empty());
+  n2.reset();
+  RunUntil([&] { return !ear.disconnected.empty(); });
+  EXPECT_EQ(ear.disconnected.at(0), kN2);
+  ear.disconnected.clear();
+  client->Send(kN2, "again");
+  RunUntil([&] { return !ear.disconnected.empty(); });
 }
 
 TEST_F(TwoNodesTest, AMessageThatIsSentAheadHasItsOwnConnection) {

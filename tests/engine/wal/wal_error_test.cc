@@ -317,5 +317,34 @@ TEST(WalMutants, AppendAfterTornTailLeavesGarbageInTheMiddle) {
   }
 }
 
+// The first sync takes a second and fails. A second sync would succeed, but
+// must not make the lost records count as synced.
+TEST(WalErrors, WritesGoOnDuringAnIntervalSyncAndStopWhenItFails) {
+  for (const bool action : {false, true}) {
+    FakeDisk disk;
+    WalBoot boot(&disk, {.sync = SyncPolicy::kInterval, .delay = kMillisecond});
+    const Lsn synced = boot.wal().synced();
+    int syncs = 0;
+    disk.set_hook([&](FakeDisk::Op op, const std::string&) {
+      if (op != FakeDisk::Op::kSync || ++syncs > 1) return absl::OkStatus();
+      boot.node().env()->fibers->Sleep(kSecond);
+      return absl::UnavailableError("EIO");
+    });
+    for (int i = 0; i < 10; ++i) boot.Put("record");
+    EXPECT_EQ(syncs, 1);
+    EXPECT_EQ(boot.reported(), 10u);
+    if (action) {
+      boot.wal().SubmitAction([] {
+        ADD_FAILURE() << "the records before this action are not durable";
+        return absl::OkStatus();
+      });
+    }
+    boot.Wait(2 * kSecond);
+    EXPECT_EQ(syncs, 1);
+    EXPECT_EQ(boot.wal().synced(), synced);
+    EXPECT_EQ(boot.listener().errors.size(), 1u);
+  }
+}
+
 }  // namespace
 }  // namespace wringer::wal

@@ -188,5 +188,39 @@ TEST(DeviceModel, JitterIsKeyedByRequest) {
   EXPECT_TRUE(differs);
 }
 
+TEST(DeviceModel, NoMixOfRequestsExceedsTheBandwidth) {
+  for (const char* name : {"sata-ssd", "nvme-datacenter", "cloud-volume"}) {
+    DeviceModel device(Exact(name), 1, 1);
+    RandomStream random(1, Purpose("test"), 0, 0);
+    std::vector<Nanos> readers(2 + random.Below(100), 0);
+    double bytes = 0;
+    for (int i = 0; i < 5000; ++i) {
+      const std::uint64_t size = std::uint64_t{4096} << random.Below(9);
+      Nanos& next = *std::min_element(readers.begin(), readers.end());
+      next = device.Read(next, 0, size);
+      bytes += double(size);
+    }
+    EXPECT_LE(bytes * 1e9 / double(device.done_at()),
+              1.02 * double(device.options().read_bytes_per_second))
+        << name;
+  }
+}
+
+TEST(DeviceModel, ASmallRequestOvertakesALargeOne) {
+  DeviceModel device(Exact("sata-ssd"), 1, 1);
+  EXPECT_GT(device.Write(0, 0, 16 << 20, 1), 30 * kMillisecond);
+  EXPECT_LT(device.Write(0, 1 << 30, 4096, 1), 100 * kMicrosecond);
+}
+
+TEST(DeviceModel, AHardDiskSeeksOnlyForScatteredWrites) {
+  const auto sync = [](std::uint64_t runs) {
+    DeviceModel hdd(Exact("hdd-7200"), 1, 1);
+    return hdd.Flush(hdd.Write(0, 1 << 30, 100 * 4096, runs));
+  };
+  EXPECT_LT(sync(1), 25 * kMillisecond);
+  EXPECT_GT(sync(100), 170 * kMillisecond);
+  EXPECT_LT(sync(100), 200 * kMillisecond);
+}
+
 }  // namespace
 }  // namespace wringer::sim

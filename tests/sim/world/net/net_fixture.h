@@ -47,6 +47,10 @@ class Party : public env::MessageReceiver {
     heard.push_back({world_->now(), from, std::string(bytes)});
   }
 
+  void OnDisconnected(NodeId node) override {
+    heard.push_back({world_->now(), node, "reset"});
+  }
+
   SimBus& bus() { return *bus_; }
   NodeRuntime& runtime() { return runtime_; }
   std::vector<std::string> Words() const {

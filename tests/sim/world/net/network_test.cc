@@ -202,6 +202,36 @@ TEST(NetworkCrash, NothingReachesANodeThatIsDown) {
   }
 }
 
+TEST(NetworkCrash, ACrashedProcessResetsTheConnectionsOfClients) {
+  Net net(/*fifo=*/true, Constant(kMillisecond));
+  net.n1.Send(kC1, "last words");
+  net.n1.Crash();
+  net.network.RefuseConnections(kN1);
+  net.RunFor(kSecond);
+  EXPECT_EQ(net.c1.heard, (std::vector<Heard>{{kMillisecond, kN1, "last words"},
+                                              {kMillisecond, kN1, "reset"}}));
+  net.c1.Send(kN1, "refused");
+  net.n2.Send(kN1, "lost");
+  net.RunFor(kSecond);
+  EXPECT_EQ(net.c1.heard.back(),
+            (Heard{kSecond + 2 * kMillisecond, kN1, "reset"}));
+  EXPECT_TRUE(net.n2.heard.empty());
+}
+
+TEST(NetworkCrash, APowerLossAndAPartitionSendNoReset) {
+  Net net;
+  net.n1.Crash();
+  net.c1.Send(kN1, "lost");
+  LinkFault cut;
+  cut.kind = LinkFault::Kind::kCut;
+  net.network.AddFault(cut, {{kN2, kC1}});
+  net.n2.Crash();
+  net.network.RefuseConnections(kN2);
+  net.c1.Send(kN2, "refused");
+  net.RunFor(kSecond);
+  EXPECT_TRUE(net.c1.heard.empty());
+}
+
 TEST(NetworkCrash, MessagesOfADeadSenderStillArrive) {
   for (const bool fifo : {true, false}) {
     Net net(fifo, Constant(kMillisecond));
