@@ -16,10 +16,19 @@ std::string DumpDifferences(const Scenario& scenario) {
     standard.workload.mix = {.get = 0, .put = 0};
   }
   // A reader may omit the format, but a file that we write must name it.
-  std::string out =
-      absl::StrCat("format = ", scenario.format, "\n",
-                   settings::DumpDifferences(table, &scenario, &standard));
-  const ParseResult read = ParseScenario(out, "short form");
+  const auto differences = [&] {
+    return absl::StrCat("format = ", scenario.format, "\n",
+                        settings::DumpDifferences(table, &scenario, &standard));
+  };
+  std::string out = differences();
+  ParseResult read = ParseScenario(out, "short form");
+  // The default of the read level depends on the design.
+  if (read.scenario &&
+      read.scenario->workload.levels.read != scenario.workload.levels.read) {
+    standard.workload.levels.read = read.scenario->workload.levels.read;
+    out = differences();
+    read = ParseScenario(out, "short form");
+  }
   return read.scenario == scenario ? out : DumpScenario(scenario);
 }
 

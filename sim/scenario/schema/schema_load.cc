@@ -84,8 +84,8 @@ const Table& LevelsTable() {
       "`isolation`; they write at the default level.",
       {Value<ReadLevelCodec, &S::read>(
            "read",
-           "read consistency; one of: local, session, bounded(D), leader, "
-           "lease, quorum, strong",
+           "read consistency (the default depends on the design); one of: "
+           "local, session, bounded(D), leader, lease, quorum, strong",
            "\"bounded(100ms)\""),
        Value<WriteLevelCodec, &S::write>(
            "write",

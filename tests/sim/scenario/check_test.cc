@@ -63,6 +63,21 @@ TEST(Checks, TheTimelineMayReachTheNemesisLimits) {
       "[faults.random]\nat_most = { down = 1 }\ncrash = { weight = 1 }\n");
 }
 
+TEST(Checks, AnUnwrittenReadLevelFollowsTheDesign) {
+  using Kind = ReadLevelSpec::Kind;
+  const auto level = [](const std::string& body) {
+    return Parse("[replication.primary_backup]\n" + body)
+        .scenario.value()
+        .workload.levels.read.kind;
+  };
+  EXPECT_EQ(level("ack = \"sync\"\n"), Kind::kStrong);
+  EXPECT_EQ(level("ack = \"semi-sync\"\n"), Kind::kLeader);
+  EXPECT_EQ(level("ack = \"async\"\n"), Kind::kLeader);
+  EXPECT_EQ(level("topology = \"chain\"\n"), Kind::kLease);
+  EXPECT_EQ(level("ack = \"async\"\n[workload.levels]\nread = \"strong\"\n"),
+            Kind::kStrong);
+}
+
 TEST(Checks, AWalWithoutSyncsIsFineIfNoAckPromisesThem) {
   ExpectSilence(
       "[wal]\nsync = \"none\"\n[replication.primary_backup]\n"

@@ -401,15 +401,19 @@ class PrimaryBackup final : public Design {
 
   // ---- scenario files ----
 
-  // Chain replication also defines how clients read, and that a failed replica
-  // leaves the chain. So a chain has its own defaults for these options.
+  // If writes need not wait for every backup, reads do not either: the primary
+  // responds alone, as in PostgreSQL, MySQL and Redis. Chain replication also
+  // defines how clients read, and that a failed replica leaves the chain.
   void SetDefaults(const DocValue& document, Scenario* s) const override {
     PrimaryBackupOptions& pb = Kv(*s).replication.primary_backup;
+    const bool free = !IsWritten(document, "workload.levels.read");
+    if (free && pb.ack != AckRule::kSync) {
+      s->workload.levels.read.kind = ReadLevelSpec::Kind::kLeader;
+    }
     if (!replication::IsChain(pb.ship)) return;
     if (!IsWritten(document, "replication.primary_backup.degrade")) {
       pb.degrade = DegradeRule::kShrink;
     }
-    const bool free = !IsWritten(document, "workload.levels.read");
     if (free && CheckLeaseReads(*s).ok()) {
       s->workload.levels.read.kind = ReadLevelSpec::Kind::kLease;
     }

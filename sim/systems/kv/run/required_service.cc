@@ -114,6 +114,10 @@ auto DesignRequirement::WaiversOf(const client::GroupNodes& group,
       !CanServeWithoutLost(scenario_, *cluster_, state)) {
     return both(Waiver::kNeedsNodes);
   }
+  // Such a read needs no node that a write does not need.
+  if (scenario_.workload.levels.read.kind == ReadLevelSpec::Kind::kLeader) {
+    return {};
+  }
   return {std::nullopt,
           WaiverIn(WhyGroupCannotAnswer(scenario_, state, /*reads=*/true))};
 }
