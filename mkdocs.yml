@@ -35,6 +35,7 @@ nav:
   - Concepts:
       - concepts/simulation.md
       - concepts/swarm.md
+      - concepts/accuracy.md
       - concepts/verdicts.md
   - Reference:
       - reference/scenarios.md

@@ -16,6 +16,7 @@ add_subdirectory(sim)
 add_subdirectory(scripts)
 add_subdirectory(fuzz)
 add_subdirectory(real)
+add_subdirectory(calibration)
 add_subdirectory(recipes)
 add_subdirectory(bench/search)
 # It looks at every library defined before it.

@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [sanitizers, determinism, gallery, playground, swarm]
+        check: [sanitizers, calibration, determinism, gallery, playground, swarm]
     runs-on: ubuntu-latest
     container:
       image: debian:bookworm
