@@ -1,5 +1,6 @@
 #include "sim/campaign/compare/cells.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -105,6 +106,22 @@ std::string FirstError(const ParseResult& result) {
   return "the scenario cannot be read";
 }
 
+// The state digest makes every write read the old value first. That tests the
+// storage engine, but the server does not do it, and it would distort the
+// results.
+CompareOptions WithServerTuning(CompareOptions options,
+                                const std::vector<Axis>& axes,
+                                const Scenario& base) {
+  constexpr Slice kKey = "cluster.server_tuning";
+  const bool written = base.source.IsWritten(kKey) ||
+                       base.source.IsWritten("defaults") ||
+                       std::ranges::find(axes, kKey, &Axis::key) != axes.end();
+  if (SystemOf(base).HasKey(kKey) && !written) {
+    options.settings.push_back(absl::StrCat(kKey, "=true"));
+  }
+  return options;
+}
+
 class MatrixMaker {
  public:
   MatrixMaker(const CompareOptions& options, const std::vector<Axis>& axes)
@@ -163,7 +180,7 @@ class MatrixMaker {
     }
   }
 
-  const CompareOptions& options_;
+  const CompareOptions options_;
   const std::vector<Axis>& axes_;
   DesignMatrix matrix_;
 };
@@ -263,7 +280,8 @@ absl::StatusOr<Axis> ParseAxis(const std::string& text) {
 absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
                                          const Scenario& base) {
   WR_ASSIGN_OR_RETURN(const std::vector<Axis> axes, AxesOf(options, base));
-  DesignMatrix matrix = MatrixMaker(options, axes).Make();
+  DesignMatrix matrix =
+      MatrixMaker(WithServerTuning(options, axes, base), axes).Make();
   WR_RETURN_IF_ERROR(CheckValues(axes, matrix, base));
   WR_RETURN_IF_ERROR(CheckSteps(matrix));
   if (matrix.cells.empty()) {

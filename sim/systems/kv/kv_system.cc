@@ -53,6 +53,16 @@ class KvSystem final : public System {
 
   void SetDefaults(const DocValue& document,
                    Scenario* scenario) const override {
+    // With `gather`, which `defaults` may have set, a delay has no effect.
+    if (IsWritten(document, "wal.delay") &&
+        !IsWritten(document, "wal.gather")) {
+      Kv(*scenario).wal.gather = false;
+    }
+    // The server's failure detector suits only the models that it runs.
+    if (!DesignOf(*scenario).facts().real_processes &&
+        !IsWritten(document, "replication.detector.kind")) {
+      Kv(*scenario).replication.detector.kind = DetectorOptions().kind;
+    }
     DesignOf(*scenario).SetDefaults(document, scenario);
   }
 

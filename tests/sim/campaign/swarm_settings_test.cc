@@ -9,11 +9,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "engine/design/server_defaults.h"
 #include "engine/replica/contract/options.h"
 #include "gtest/gtest.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/schema.h"
 #include "sim/systems/kv/swarm/swarm.h"
 
 namespace wringer::sim {
@@ -112,13 +112,8 @@ TEST(SwarmSettings, EachIsVariedOrHasAReason) {
 // and once_durable, members_are_current, and gateway::Cluster::ReadNow. It also
 // starts each group in the first format; cluster.upgrade tests that format.
 TEST(SwarmSettings, EachDefaultOfTheServerIsUsedOrHasAReason) {
-  const settings::ServerDefaults defaults;
   Scenario server;
-  Kv(server).storage = defaults.storage;
-  Kv(server).wal = defaults.wal;
-  Kv(server).replication = defaults.replication;
-  Kv(server.cluster).keep_tombstones = replica::kServerKeepsTombstones;
-  Kv(server.cluster).server_tuning = true;
+  UseServerDefaults(&server);
   const std::set<Slice> kOfServer = {"storage", "wal", "replication",
                                      "overload", "cluster"};
   std::set<std::string> unused;

@@ -108,10 +108,12 @@ wringer_test(
   SOURCES
     compare_parts_test.cc
     score_board_test.cc
+    server_defaults_test.cc
     shrink_text_test.cc
     sweep_functions_test.cc
     sweep_outcome_test.cc
   DEPS
+    engine_daemon
     sim_kv sim_cli_tools
     sim_cli_compare
     sim_cli_deploy

@@ -1,6 +1,8 @@
 #include "sim/systems/kv/scenario/schema.h"
 
 #include "absl/algorithm/container.h"
+#include "engine/design/server_defaults.h"
+#include "engine/replica/contract/options.h"
 #include "engine/settings/enum_names.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"
@@ -14,6 +16,27 @@ WR_ENUM_NAMES(shard::Placement, kHash, "placement",
 
 namespace wringer::sim {
 namespace {
+
+// The key is bound before the tables whose values it sets, so written keys
+// override it. A dump has these values, and does not need the key.
+struct DefaultsCodec {
+  using Type = Scenario;
+  static constexpr Slice kType = "choice";
+  static constexpr bool kTextual = true;
+  static constexpr Slice kServer = "wringerd";
+  static void Read(const DocValue& value, const Field& field, Scenario* s,
+                   DiagnosticLog* log) {
+    if (!value.is_string() || value.text != kServer) {
+      WrongType(value, field, "a set of defaults", "write \"wringerd\"", log);
+      return;
+    }
+    UseServerDefaults(s);
+  }
+  static std::optional<std::string> Write(const Scenario&) { return {}; }
+  static std::string Json(const Field&) {
+    return JsonChoice(std::vector<Slice>{kServer});
+  }
+};
 
 const Table& BalancerTable() {
   using S = shard::BalancerOptions;
@@ -94,7 +117,8 @@ const Table& KvClusterTable() {
        Value<FlagCodec, &S::own, kAs<KvCluster>, &KvCluster::server_tuning>(
            "server_tuning",
            "use wringerd's replica settings: a longer backlog and no state "
-           "digest, which the safety/state and safety/once checks require")});
+           "digest, which the safety/state and safety/once checks require; "
+           "`wringer compare` turns it on unless it is written")});
   return kTable;
 }
 
@@ -156,6 +180,15 @@ Field OwnTable(Slice key, const Table& (*table)()) {
 
 }  // namespace
 
+void UseServerDefaults(Scenario* scenario) {
+  const settings::ServerDefaults server;
+  Kv(*scenario).storage = server.storage;
+  Kv(*scenario).wal = server.wal;
+  Kv(*scenario).replication = server.replication;
+  Kv(scenario->cluster).keep_tombstones = replica::kServerKeepsTombstones;
+  Kv(scenario->cluster).server_tuning = true;
+}
+
 const Table& ScenarioTable() {
   static const Table kTable = [] {
     Table table = CommonTable();
@@ -164,6 +197,14 @@ const Table& ScenarioTable() {
           table.fields, [key](const Field& one) { return one.key == key; });
     };
     place("cluster")->table = KvClusterTable;
+    table.fields.insert(
+        place("run"),
+        Whole<DefaultsCodec>(
+            "defaults",
+            "give the unwritten keys of [cluster], [storage], [wal] and "
+            "[replication] the defaults of the real server; a written "
+            "`wal.delay` turns an unwritten `wal.gather` off",
+            "\"wringerd\""));
     table.fields.insert(
         place("network"),
         {OwnTable<&KvSpec::storage>("storage", StorageTable),

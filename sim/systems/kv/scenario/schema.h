@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/scenario/scenario.h"
 #include "sim/scenario/schema/schema.h"
 
 namespace wringer::sim {
@@ -16,6 +17,9 @@ const Table& ScenarioTable();
 inline const Field* FindField(Slice path) {
   return settings::FindField(ScenarioTable(), path);
 }
+// Gives the database all settings that wringerd has by default.
+void UseServerDefaults(Scenario* scenario);
+
 inline std::vector<std::string> AllPaths() {
   return settings::AllPaths(ScenarioTable());
 }

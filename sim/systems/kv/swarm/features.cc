@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <vector>
 
-#include "engine/design/server_defaults.h"
 #include "engine/replica/contract/options.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/schema.h"
 #include "sim/systems/kv/swarm/draws.h"
 
 namespace wringer::sim {
@@ -83,14 +83,10 @@ void UsePurge(std::uint64_t seed, Scenario* s) {
 }
 
 // Only the replication model is drawn.
-void UseServerDefaults(std::uint64_t, Scenario* s) {
-  settings::ServerDefaults server;
-  server.replication.model = Kv(*s).replication.model;
-  Kv(*s).storage = server.storage;
-  Kv(*s).wal = server.wal;
-  Kv(*s).replication = server.replication;
-  Kv(s->cluster).keep_tombstones = replica::kServerKeepsTombstones;
-  Kv(s->cluster).server_tuning = true;
+void UseServer(std::uint64_t, Scenario* s) {
+  const ReplicationModel model = Kv(*s).replication.model;
+  UseServerDefaults(s);
+  Kv(*s).replication.model = model;
 }
 
 void UseIndex(std::uint64_t seed, Scenario* s) {
@@ -218,7 +214,7 @@ void UseLongestLease(std::uint64_t seed, Scenario* s) {
 constexpr Feature kFeatures[] = {
     {"mixed",                  35, AnyModel,      UseAnything},
     {"purge",                   3, HasLog,        UsePurge},
-    {"server-defaults",         2, RunsInServer,  UseServerDefaults},
+    {"server-defaults",         2, RunsInServer,  UseServer},
     {"shards",                  2, HasGroups,     UseShards,         StageShardMoves},
     {"balancer",                2, HasGroups,     UseBalancer},
     {"cross-group",             3, HasGroups,     UseCrossGroup},
