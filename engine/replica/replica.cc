@@ -534,6 +534,16 @@ LogPosition Replica::applied() const {
              : LogPosition{};
 }
 
+BusyTimes Replica::busy_times() const {
+  if (parts_.merge_applier != nullptr) {
+    return {parts_.merge_applier->read_time(),
+            parts_.merge_applier->lookup_time() + engine_stats().stalled};
+  }
+  if (parts_.applier == nullptr || parts_.reader == nullptr) return {};
+  return {parts_.reader->busy_time() / Nanos(options().limits.read_fibers),
+          parts_.applier->busy_time()};
+}
+
 ReplicaView Replica::InspectLog() const {
   ReplicaView view;
   view.id = parts_.options.replication.self;

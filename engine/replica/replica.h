@@ -142,6 +142,7 @@ class Replica {
   std::uint64_t keys_expired() const {
     return parts_.applier == nullptr ? 0 : parts_.applier->keys_expired();
   }
+  BusyTimes busy_times() const;
   storage::EngineStats engine_stats() const { return parts_.engine->stats(); }
   // Use only to read, on a fiber of this node, for a final check of the data.
   storage::StorageEngine* engine() const { return parts_.engine.get(); }

@@ -6,6 +6,7 @@ wringer_library(
     experiments.cc
     halt.cc
     liveness.cc
+    load_work.cc
     logs/crash_message.cc
     logs/log_summary.cc
     run_loop.cc

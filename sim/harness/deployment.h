@@ -142,6 +142,8 @@ class Deployment {
   virtual void OnLoadBegins() {}
   // Called every 10 ms of simulated time. Must not change the run.
   virtual void Observe() {}
+  // Adds the work of the storage engines since the start of the run.
+  virtual void AddEngineWork(LoadWork*) const {}
 
   virtual RecoveryPolicy recovery_policy() const = 0;
   // Called whenever the faults change, and every 100 ms while clients run. Must

@@ -23,6 +23,7 @@
 #include "sim/harness/inside_facts.h"
 #include "sim/harness/invariant.h"
 #include "sim/harness/liveness_facts.h"
+#include "sim/harness/load_work.h"
 #include "sim/harness/logs/log_summary.h"
 #include "sim/harness/node_curves.h"
 #include "sim/harness/run_observer.h"
@@ -59,6 +60,9 @@ struct RunOptions {
   // guest::SiteCall). `at` is unset before the load. Does not change the run.
   std::function<void(Slice call, Slice file, std::optional<Nanos> at)> on_site;
   bool oracles = true;
+  // Fills in the parts of RunMetrics that only comparisons need. Does not
+  // change the run.
+  bool measures_usage = false;
   OwnPart own;  // options that only this system has
   // For self-tests: faults of this kind do nothing, and the ledger must show
   // that.
@@ -83,23 +87,14 @@ enum class RunEnd : std::uint8_t {
   kStopped,     // RunOptions::until
 };
 
-// What clients, the network and the disks of all replicas did from the start
-// of the load to its end: the costs of a design. Boot, preload and settling are
-// left out.
-struct LoadWork {
-  std::uint64_t operations = 0;           // successful
-  std::uint64_t writes = 0;               // acknowledged
-  std::uint64_t value_bytes_written = 0;  // by them, except transactions
-  std::uint64_t messages = 0;
-  std::uint64_t message_bytes = 0;
-  std::uint64_t syncs = 0;                 // fsync calls on files
-  std::uint64_t file_bytes_written = 0;    // by write calls
-  std::uint64_t device_bytes_written = 0;  // by the page cache, in whole pages
-  std::uint64_t device_bytes_read = 0;
-};
-
 struct RunMetrics {
+  // From the end of start-up to the end of the load, or until the clients had
+  // finished their operations.
   LoadWork load;
+  bool finished_early = false;  // they did so before the end of the load
+  // The longest time that a restarted replica needed to catch up; unset if none
+  // did.
+  std::optional<Nanos> catch_up_time;
   // The size of the files of all replicas when the load ended.
   std::uint64_t disk_bytes_used = 0;
   WorkloadCounts operations;

@@ -60,6 +60,27 @@ void CollectWorld(const World& world, RunResult* result) {
   }
 }
 
+void AddUsage(FaultTarget* nodes, LoadWork* work) {
+  const Nanos now = nodes->world().now();
+  for (const NodeId node : nodes->Replicas()) {
+    const SimDisk& disk = nodes->Disk(node)->disk();
+    work->device_requests += disk.device().requests();
+    work->device_read_time += disk.stats().reading.Until(now);
+    work->busy[{Resource::kSyncs, node.value()}] =
+        disk.stats().syncing.Until(now);
+    if (const NodeRuntime* runtime = nodes->Runtime(node)) {
+      work->busy[{Resource::kCpu, node.value()}] = runtime->cpu_time();
+    }
+    const DeviceModel::Usage usage = disk.device().UsageUntil(now);
+    work->busy[{Resource::kDisk, 2 * node.value()}] = usage.channels;
+    work->busy[{Resource::kDisk, 2 * node.value() + 1}] = usage.bandwidth;
+  }
+  std::uint64_t number = 0;
+  for (const Nanos time : nodes->network().SendingTimes()) {
+    work->busy[{Resource::kNetwork, number++}] = time;
+  }
+}
+
 }  // namespace
 
 std::vector<FaultSpec> PlanFaults(const Scenario& scenario,
@@ -230,7 +251,8 @@ void Runner::BeginLoad() {
 LoadWork Runner::WorkSoFar() const {
   FaultTarget& nodes = deployment_->nodes();
   const WorkloadCounts counts = deployment_->workload().Counts();
-  LoadWork work{.operations = counts.ok,
+  LoadWork work{.time = world_.now(),
+                .operations = counts.ok,
                 .writes = counts.writes_ok,
                 .value_bytes_written = counts.bytes_written,
                 .messages = nodes.network().stats().messages,
@@ -241,6 +263,10 @@ LoadWork Runner::WorkSoFar() const {
     work.file_bytes_written += disk.bytes_written;
     work.device_bytes_written += disk.device_bytes_written;
     work.device_bytes_read += disk.device_bytes_read;
+  }
+  if (options_.measures_usage) {
+    AddUsage(&nodes, &work);
+    deployment_->AddEngineWork(&work);
   }
   return work;
 }
@@ -263,23 +289,26 @@ void Runner::RunLoad(Nanos length) {
     });
   }
   const LoadWork started = WorkSoFar();
-  if (serves) loop_.RunTo(end);
+  const bool may_finish =
+      scenario_.workload.operations || !scenario_.workload.script.empty();
+  std::optional<LoadWork> finished;
+  if (serves) {
+    loop_.RunUntil(end, [&] {
+      if (may_finish && !finished && deployment_->workload().Finished()) {
+        finished = WorkSoFar();
+      }
+      return false;
+    });
+  }
   result_.load_ended = world_.scenario_now();
   result_.liveness.healed = result_.load_ended;
   result_.liveness.clients_stopped = result_.load_ended;
   RunMetrics& metrics = result_.metrics;
-  metrics.load = WorkSoFar();
+  metrics.finished_early = finished.has_value();
+  const LoadWork last = finished ? *std::move(finished) : WorkSoFar();
   // The costs exclude start-up, unless no operation has succeeded after it.
-  const LoadWork& before =
-      metrics.load.operations > started.operations ? started : first;
-  for (const auto amount :
-       {&LoadWork::operations, &LoadWork::writes,
-        &LoadWork::value_bytes_written, &LoadWork::messages,
-        &LoadWork::message_bytes, &LoadWork::syncs,
-        &LoadWork::file_bytes_written, &LoadWork::device_bytes_written,
-        &LoadWork::device_bytes_read}) {
-    metrics.load.*amount -= before.*amount;
-  }
+  metrics.load =
+      last.Since(last.operations > started.operations ? started : first);
   FaultTarget& nodes = deployment_->nodes();
   for (const NodeId node : nodes.Replicas()) {
     metrics.disk_bytes_used += nodes.Disk(node)->disk().used_bytes();

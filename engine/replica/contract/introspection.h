@@ -32,6 +32,13 @@ struct ReplicaCounters {
   std::uint64_t entries_applied = 0;
 };
 
+// How long the fibers that use the storage engine were busy since the replica
+// started, including their waits for the disk.
+struct BusyTimes {
+  Nanos reads = 0;   // the mean of the fibers that read keys for clients
+  Nanos writes = 0;  // the one fiber that executes writes, without its syncs
+};
+
 struct ReplicaView {
   NodeId id;
   Incarnation incarnation;

@@ -219,6 +219,7 @@ absl::Status Applier::ApplyPage() {
     entry_time_ = EntryTimeWith(took);
     timed_entries_ = std::min(timed_entries_ + 1, kAveragedEntries - 1);
     slice_time += took;
+    busy_time_ += took;
     if (++slice == options_.limits.apply_slice_entries ||
         slice_time >= kMaxSliceTime) {
       // Executing all of `page_` may take long. Report progress, or the model

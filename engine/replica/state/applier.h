@@ -77,6 +77,8 @@ class Applier {
   }
   // The time to execute the entries up to `index`, at the recent speed.
   Nanos TimeToReach(LogIndex index) const;
+  // The total time that executing entries has taken.
+  Nanos busy_time() const { return busy_time_; }
   // 0 if the replica keeps no digest.
   std::uint64_t state_digest() const { return digest_.value(); }
   // Payload of the last executed kConfig entry, which lists the group's
@@ -207,6 +209,7 @@ class Applier {
   // Sequence number = 2 * index + offset, wrapping.
   std::uint64_t sequence_offset_ = 0;
   std::uint64_t bytes_applied_ = 0;
+  Nanos busy_time_ = 0;
   Nanos entry_time_ = 0;     // moving average of the time to execute an entry
   Nanos timed_entries_ = 0;  // in that average
   std::optional<Nanos> entry_began_;  // of the entry that is being executed

@@ -84,7 +84,9 @@ void KeyReader::Run() {
     const LogIndex proposed = replicator_->status().last.index;
     const bool may_be_renewed =
         job.linearizable && !job.time && applier_->applied().index < proposed;
+    const Nanos began = env_->clock->Monotonic();
     absl::StatusOr<ReadAnswer> answer = Answer(job, &viewpoint);
+    busy_time_ += env_->clock->Monotonic() - began;
     if (answer.ok() && may_be_renewed && viewpoint.met_expired()) {
       job.at_least = proposed;
       job.time = viewpoint.now();

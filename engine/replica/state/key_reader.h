@@ -65,6 +65,8 @@ class KeyReader {
   // damaged or has expired. A missing key is returned as a tombstone.
   // `found->value` is valid until the next read or write.
   bool ReadNow(Slice key, StoredValue* found);
+  // The total time that the fibers have spent on reads.
+  Nanos busy_time() const { return busy_time_; }
   void Stop() {
     stopped_ = true;
     queries_.Stop();
@@ -93,6 +95,7 @@ class KeyReader {
   Host* const host_;
   const shard::LoadMeter* const meter_;
   bool stopped_ = false;
+  Nanos busy_time_ = 0;
   std::deque<ReadJob> waiting_;  // sorted by at_least
   env::Mailbox<ReadJob> ready_;
   std::deque<ReadJob> measures_;  // a fiber works on the first one

@@ -127,6 +127,7 @@ absl::Status MergeApplier::WriteGroup(const std::vector<Merge>& group) {
   winners.reserve(group.size());
   // From here on, reads of these keys wait for the end of the group.
   for (const Merge& merge : group) writing_.try_emplace(StoredKey(merge));
+  const Nanos began = env_->clock->Monotonic();
   Nanos charged = 0;
   for (const Merge& merge : group) {
     if (charged >= kYieldAfter) {
@@ -141,6 +142,7 @@ absl::Status MergeApplier::WriteGroup(const std::vector<Merge>& group) {
     WR_ASSIGN_OR_RETURN(Pending * pending, Lookup(StoredKey(merge)));
     winners.push_back(MergeInto(*pending, merge));
   }
+  lookup_time_ += env_->clock->Monotonic() - began;
   WR_RETURN_IF_ERROR(ApplyPending());
   for (std::size_t i = 0; i < group.size(); ++i) {
     host_->OnMerged(group[i].op, winners[i]);
@@ -287,13 +289,15 @@ void MergeApplier::ReportChanges() {
 void MergeApplier::RunReader() {
   while (!stopped_) {
     const replication::StoreRead read = reads_.Pop();
-    if (env_->clock->Monotonic() > read.deadline) {
+    const Nanos began = env_->clock->Monotonic();
+    if (began > read.deadline) {
       WR_MARK(kQuorumReadDropped);
       Drop(read);
       continue;
     }
     env_->cpu->Charge(options_.cpu.per_read);
     const absl::Status status = Answer(read);
+    read_time_ += env_->clock->Monotonic() - began;
     // Damaged data is never served: the coordinator gets no answer.
     if (absl::IsDataLoss(status)) return host_->OnStateFailed(status);
     if (!status.ok()) Drop(read);

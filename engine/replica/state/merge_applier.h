@@ -49,6 +49,10 @@ class MergeApplier {
 
   // How long the oldest merge that is not yet stored has waited; 0 if none.
   Nanos delay() const;
+  // The total time that reads have taken, and that merges have spent on looking
+  // up the stored values.
+  Nanos read_time() const { return read_time_; }
+  Nanos lookup_time() const { return lookup_time_; }
   std::uint64_t state_digest() const { return summary_.digest.value(); }
   // Greatest time of any version that was ever stored.
   std::uint64_t newest() const { return summary_.newest; }
@@ -97,6 +101,8 @@ class MergeApplier {
   // When the first merge of `waiting_`, and of `writing_`, was submitted.
   Nanos waiting_since_ = 0;
   Nanos writing_since_ = 0;
+  Nanos read_time_ = 0;
+  Nanos lookup_time_ = 0;
   env::WaitQueue writer_work_;
   // The group being written, by stored key.
   StringMap<Pending> writing_;

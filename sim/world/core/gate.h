@@ -64,12 +64,14 @@ class Gate {
 
   void Charge(Nanos cost, Nanos now) {
     busy_until_ = std::max(busy_until_, now) + cost;
+    charged_ += cost;
   }
 
   bool open() const { return open_; }
   bool paused() const { return paused_; }
   Incarnation incarnation() const { return incarnation_; }
   Nanos busy_until() const { return busy_until_; }
+  Nanos charged() const { return charged_; }  // by all incarnations
 
  private:
   Verdict AdmitSlowly(EventQueue* queue, EventIndex index, Nanos now);
@@ -84,6 +86,7 @@ class Gate {
   EventIndex head_ = 0;
   EventList line_;  // the events that wait behind head_
   Nanos busy_until_ = 0;
+  Nanos charged_ = 0;
   Nanos paused_since_ = 0;
 };
 

@@ -97,6 +97,10 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   void Charge(Nanos cost) override;
   // When the work charged so far will be done; >= world()->now().
   Nanos busy_until() const { return std::max(gate_.busy_until(), TrueNow()); }
+  // The time that the CPU has worked so far.
+  Nanos cpu_time() const {
+    return gate_.charged() - (busy_until() - TrueNow());
+  }
   // Simulates a slow CPU: scales the cost of every later Charge (100 = normal).
   void SetCpuFactor(std::uint32_t percent);
   // The total extra time that the CPU factor added to the charges.

@@ -20,6 +20,7 @@ wringer_library(
     world_binding.cc
     write_back.cc
   HEADERS
+    busy_time.h
     inode.h
     profile.h
   DEPS

@@ -55,6 +55,7 @@ Nanos DeviceModel::Stretched(Nanos service) {
 DeviceModel::Transfer DeviceModel::Enqueue(Nanos at, std::uint64_t bytes,
                                            std::uint64_t rate) {
   const Nanos alone = TransferTime(bytes, rate);
+  transfer_total_ += alone;
   transfers_done_at_ = std::max(transfers_done_at_, at) + alone;
   return {alone, transfers_done_at_};
 }
@@ -85,6 +86,7 @@ Nanos DeviceModel::Run(Nanos at, Nanos service, Transfer transfer,
       std::max({Stretched(service), shared, earliest - ready});
   *channel = std::max(ready, stalled_until_) + nominal * slow_percent_ / 100;
   ++requests_;
+  service_total_ += *channel - ready;
   const Nanos delay = *channel - ready - nominal;
   if (delay > 0) {
     ++requests_slowed_;
@@ -193,6 +195,15 @@ void DeviceModel::Reset(Nanos at) {
   written_since_flush_ = false;
   writes_done_at_ = 0;
   flush_done_at_ = 0;
+}
+
+DeviceModel::Usage DeviceModel::UsageUntil(Nanos now) const {
+  Nanos served = service_total_;
+  for (const Nanos free_at : channels_free_at_) {
+    served -= std::max<Nanos>(0, free_at - now);
+  }
+  return {served / options_.channels,
+          transfer_total_ - std::max<Nanos>(0, transfers_done_at_ - now)};
 }
 
 Nanos DeviceModel::done_at() const {

@@ -146,6 +146,12 @@ class DeviceModel {
   std::uint64_t requests_slowed() const { return requests_slowed_; }
   Nanos delay_total() const { return delay_total_; }
   const QueueTime& queue_time() const { return queue_time_; }
+  // How much of the time before `now` each of its two limits was in use.
+  struct Usage {
+    Nanos channels = 0;  // the mean of all channels
+    Nanos bandwidth = 0;
+  };
+  Usage UsageUntil(Nanos now) const;
 
  private:
   // The bytes of a request, as time at the device's full bandwidth.
@@ -188,6 +194,8 @@ class DeviceModel {
   std::uint64_t requests_slowed_ = 0;
   Nanos delay_total_ = 0;
   QueueTime queue_time_;
+  Nanos service_total_ = 0;
+  Nanos transfer_total_ = 0;
 };
 
 }  // namespace wringer::sim

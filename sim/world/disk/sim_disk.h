@@ -29,6 +29,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/types.h"
+#include "sim/world/disk/busy_time.h"
 #include "sim/world/disk/crash_choice.h"
 #include "sim/world/disk/device_model.h"
 #include "sim/world/disk/disk_fault.h"
@@ -160,6 +161,8 @@ struct DiskStats {
   std::uint64_t syncs_failed = 0;
   std::uint64_t syncs_ignored = 0;  // acknowledged, but not carried out
   std::uint64_t damaged_reads = 0;  // reads of damaged media
+  BusyTime reading;                 // the device had a read request
+  BusyTime syncing;                 // the sync of a file was in progress
 };
 
 class SimDisk {

@@ -155,6 +155,7 @@ Nanos SimDisk::StartSync(Inode& file, std::uint64_t low, std::uint64_t high,
     at = device_.Write(request.issued, kJournalAddress, kJournalBytes, 1, at);
   }
   request.done = device_.Flush(at);
+  stats_.syncing.Add(request.issued, request.done);
   DecideFate(file, DiskOp::kSync, extent.runs > 0, &request);
   Submit(request);
   return request.done;
@@ -245,8 +246,10 @@ Nanos SimDisk::StartRead(const Inode& file, std::uint64_t page,
                          std::uint64_t pages) {
   ++stats_.device_reads;
   stats_.device_bytes_read += pages * kPageBytes;
-  return device_.Read(now(), AddressOf(file, page * kPageBytes),
-                      pages * kPageBytes);
+  const Nanos done = device_.Read(now(), AddressOf(file, page * kPageBytes),
+                                  pages * kPageBytes);
+  stats_.reading.Add(now(), done);
+  return done;
 }
 
 // ----------------------------------------------------------------- flusher

@@ -135,6 +135,18 @@ std::uint64_t SimNetwork::WaitingFor(NodeId party) const {
   return count;
 }
 
+std::vector<Nanos> SimNetwork::SendingTimes() const {
+  std::vector<Nanos> times;
+  const auto add = [&](Nanos total, Nanos free) {
+    times.push_back(total - std::clamp<Nanos>(free - world_->now(), 0, total));
+  };
+  for (std::uint32_t i = 0; i < server_count_; ++i) {
+    add(parties_[i].sending, parties_[i].port_free);
+  }
+  for (const Link& link : links_) add(link.sending, link.line_free);
+  return times;
+}
+
 bool SimNetwork::Connected(NodeId from, NodeId to) const {
   const std::uint32_t index = FindLink(from, to);
   return index != kNoIndex && links_[index].cuts == 0;

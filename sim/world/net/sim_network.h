@@ -123,6 +123,8 @@ class SimNetwork {
   // Messages that have arrived at `party` but wait because it is paused or
   // busy.
   std::uint64_t WaitingFor(NodeId party) const;
+  // The time that each server's port, and then each link, has spent sending.
+  std::vector<Nanos> SendingTimes() const;
   bool Connected(NodeId from, NodeId to) const;  // no cut in force
 
  private:
@@ -149,6 +151,7 @@ class SimNetwork {
     LinkModel model{};
     std::uint64_t sent = 0;  // ordinal of the next message
     Nanos line_free = 0;     // when its bandwidth is free again
+    Nanos sending = 0;       // total transmission time
     Nanos last_arrival = 0;  // fifo: no message arrives earlier
     std::uint32_t cuts = 0;  // number of active cut faults
     std::uint32_t holds = 0;
@@ -164,6 +167,7 @@ class SimNetwork {
     SimBus* bus = nullptr;  // null while down
     env::Trace* trace = nullptr;
     Nanos port_free = 0;   // when its port has sent all queued messages
+    Nanos sending = 0;     // total transmission time of its port
     bool refuses = false;  // see RefuseConnections
   };
 
@@ -202,11 +206,12 @@ class SimNetwork {
         link.from_party >= server_count_) {
       return ready;
     }
-    Nanos& free = parties_[link.from_party].port_free;
-    free = std::max(free, ready) +
-           static_cast<Nanos>(
-               MulDiv(bytes, std::uint64_t{kSecond}, port_bytes_per_second_));
-    return free;
+    Party& sender = parties_[link.from_party];
+    const auto transmission = static_cast<Nanos>(
+        MulDiv(bytes, std::uint64_t{kSecond}, port_bytes_per_second_));
+    sender.sending += transmission;
+    sender.port_free = std::max(sender.port_free, ready) + transmission;
+    return sender.port_free;
   }
   Nanos TravelTime(Link& link, std::uint64_t ordinal, Nanos departs,
                    std::size_t bytes, bool ahead = false);
@@ -216,6 +221,7 @@ class SimNetwork {
     if (rate == 0) return 0;
     const auto transmission =
         static_cast<Nanos>(MulDiv(bytes, std::uint64_t{kSecond}, rate));
+    link.sending += transmission;
     link.line_free = std::max(departs, link.line_free) + transmission;
     return link.line_free - departs;
   }

@@ -37,6 +37,7 @@ SimNode::~SimNode() {
 }
 
 void SimNode::Boot() {
+  booted_at_ = runtime().world()->now();
   machine_.Boot([this](env::Env* env) { StartProcess(env); });
 }
 
@@ -105,8 +106,27 @@ void SimNode::NoteLosses(const replica::Replica& replica, DeathReport* report) {
   }
 }
 
+std::map<GroupId, SimNode::EngineWork> SimNode::EngineWorkByGroup() const {
+  std::map<GroupId, EngineWork> all = earlier_work_;
+  if (!up()) return all;
+  for (const auto& replica : replicas()) {
+    // A replica that does not serve may have no open storage engine.
+    if (!Serves(replica->group())) continue;
+    const storage::EngineStats stats = replica->engine_stats();
+    const replica::BusyTimes busy = replica->busy_times();
+    EngineWork& work = all[replica->group()];
+    work.busy.reads += busy.reads;
+    work.busy.writes += busy.writes;
+    work.bytes_written += stats.bytes_written;
+    work.cache_hits += stats.cache_hits;
+    work.cache_misses += stats.cache_misses;
+  }
+  return all;
+}
+
 DeathReport SimNode::Kill(Death death, const PowerLossChoice& choice) {
   WR_CHECK(up());
+  earlier_work_ = EngineWorkByGroup();
   DeathReport losses;
   for (const auto& replica : replicas()) {
     NoteLosses(*replica, &losses);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -100,6 +101,17 @@ class SimNode {
   // tag in its tombstone.
   void KeepTombstonesFor(Nanos time);
 
+  // What the replica of a group has done in all incarnations of the node.
+  struct EngineWork {
+    replica::BusyTimes busy;
+    std::uint64_t bytes_written = 0;
+    std::uint64_t cache_hits = 0;
+    std::uint64_t cache_misses = 0;
+  };
+  std::map<GroupId, EngineWork> EngineWorkByGroup() const;
+  // The world's time of the last Boot.
+  Nanos booted_at() const { return booted_at_; }
+
   NodeRuntime& runtime() { return machine_.runtime(); }
   const NodeRuntime& runtime() const { return machine_.runtime(); }
   SimDisk& disk() { return machine_.disk(); }
@@ -142,7 +154,9 @@ class SimNode {
   // that data was lost.
   std::set<GroupId> initial_shards_;
   std::set<GroupId> left_;
-  std::optional<Nanos> keep_tombstones_;  // unset: as the options say
+  std::optional<Nanos> keep_tombstones_;        // unset: as the options say
+  std::map<GroupId, EngineWork> earlier_work_;  // of the dead incarnations
+  Nanos booted_at_ = 0;
 
   std::unique_ptr<node::Node> node_;
 };

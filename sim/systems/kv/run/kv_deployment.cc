@@ -25,6 +25,7 @@
 #include "sim/systems/kv/run/probe_client.h"
 #include "sim/systems/kv/run/recoverability.h"
 #include "sim/systems/kv/run/required_service.h"
+#include "sim/systems/kv/run/restart_timer.h"
 #include "sim/systems/kv/run/run_oracles.h"
 #include "sim/systems/kv/run/settling.h"
 #include "sim/systems/kv/scenario/synced_store.h"
@@ -102,8 +103,9 @@ class KvDeployment final : public Deployment,
   FaultTarget& nodes() override { return *cluster_; }
   Workload& workload() override { return *this; }
   absl::Status Boot() override;
-  void OnLoadBegins() override { curves_->Start(world_.now()); }
-  void Observe() override { curves_->Look(world_.now()); }
+  void OnLoadBegins() override;
+  void Observe() override;
+  void AddEngineWork(LoadWork* work) const override;
   RecoveryPolicy recovery_policy() const override;
   ServiceRequirement RequiredService(const FaultState& faults) override;
   Nanos HealFaults() override;
@@ -205,6 +207,7 @@ class KvDeployment final : public Deployment,
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<Recoverability> core_;
   std::optional<CurveRecorder> curves_;
+  std::optional<RestartTimer> restarts_;
   std::optional<DesignRequirement> requirement_;
   bool copies_collected_ = false;
   Nanos last_failures_ = 0;  // until then, healed faults may halt a node
@@ -292,6 +295,32 @@ void KvDeployment::Preload() {
 }
 
 // ---- the load and the liveness phase ----
+
+void KvDeployment::OnLoadBegins() {
+  curves_->Start(world_.now());
+  if (options_.measures_usage && cluster_->capabilities().has_log) {
+    restarts_.emplace(cluster_.get());
+  }
+}
+
+void KvDeployment::Observe() {
+  curves_->Look(world_.now());
+  if (restarts_) restarts_->Look();
+}
+
+void KvDeployment::AddEngineWork(LoadWork* work) const {
+  for (const auto& node : cluster_->nodes()) {
+    for (const auto& [group, one] : node->EngineWorkByGroup()) {
+      const std::uint64_t instance =
+          std::uint64_t{group.value()} << 32 | node->id().value();
+      work->busy[{Resource::kEngineReads, instance}] = one.busy.reads;
+      work->busy[{Resource::kEngineWrites, instance}] = one.busy.writes;
+      work->engine_bytes_written += one.bytes_written;
+      work->cache_hits += one.cache_hits;
+      work->cache_misses += one.cache_misses;
+    }
+  }
+}
 
 void KvDeployment::Start() {
   AwaitReady(world_.now() + kBootLimit);
@@ -730,6 +759,7 @@ void KvDeployment::CollectMetrics() {
   RunMetrics& metrics = result_.metrics;
   // The run is over, so operations without a response have an unknown outcome.
   metrics.operations.unknown += cluster_->recorder().open();
+  if (restarts_) metrics.catch_up_time = restarts_->longest();
   for (const auto& oracles : oracles_) {
     Kv(result_).promises_checked += oracles->promises().checked();
     Kv(result_).shadows_checked += oracles->promises().shadows_checked();
