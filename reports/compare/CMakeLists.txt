@@ -6,12 +6,11 @@ wringer_library(
     answer.cc
     comparison.cc
     formats.cc
-    loads.cc
     measure_history.cc
     measures.cc
     page.cc
-    risk_ranks.cc
     statistics.cc
+    table.cc
     text.cc
     yearly.cc
   DEPS

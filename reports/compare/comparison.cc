@@ -1,6 +1,5 @@
 #include "reports/compare/comparison.h"
 
-#include <functional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -21,19 +20,13 @@ struct Suffix {
   std::int64_t size;
 };
 constexpr Suffix kSuffixes[] = {
-    {Unit::kTime, "ns", 1},
-    {Unit::kTime, "us", 1'000},
-    {Unit::kTime, "ms", 1'000'000},
-    {Unit::kTime, "s", 1'000'000'000},
-    {Unit::kShare, "%", 10'000},
-    {Unit::kBytes, "B", 1},
-    {Unit::kBytes, "KiB", 1 << 10},
-    {Unit::kBytes, "MiB", 1 << 20},
-    {Unit::kBytes, "GiB", 1 << 30},
-    {Unit::kCount, "", 1},
-    {Unit::kRate, "", 1},
-    {Unit::kRate, "/s", 1},
-    {Unit::kThousandths, "", 1'000},
+    {Unit::kTime, "ns", 1},         {Unit::kTime, "us", 1'000},
+    {Unit::kTime, "ms", 1'000'000}, {Unit::kTime, "s", 1'000'000'000},
+    {Unit::kShare, "%", 10'000},    {Unit::kBytes, "B", 1},
+    {Unit::kBytes, "KiB", 1 << 10}, {Unit::kBytes, "MiB", 1 << 20},
+    {Unit::kBytes, "GiB", 1 << 30}, {Unit::kSpeed, "MB/s", 1'000'000},
+    {Unit::kCount, "", 1},          {Unit::kRate, "", 1},
+    {Unit::kRate, "/s", 1},         {Unit::kThousandths, "", 1'000},
 };
 
 const char* ExampleOf(Unit unit) {
@@ -44,6 +37,8 @@ const char* ExampleOf(Unit unit) {
       return "99.9%";
     case Unit::kBytes:
       return "4KiB";
+    case Unit::kSpeed:
+      return "100MB/s";
     case Unit::kCount:
     case Unit::kRate:
     case Unit::kThousandths:
@@ -159,24 +154,16 @@ bool Meets(const ComparedCell& cell, const Need& need) {
          });
 }
 
-std::string MissedLimit(const Comparison& comparison,
-                        const ComparedCell& cell) {
+bool MeetsExpectations(const ComparedCell& cell) {
   const auto met = [](const ComparedRun& run) { return run.unmet.empty(); };
   const auto missed = [](const ComparedRun& run) {
     return !run.unmet.empty() && !run.unmeasured;
   };
-  if (absl::c_any_of(cell.runs, missed) || absl::c_none_of(cell.runs, met)) {
-    return "[expect]";
-  }
-  for (const Need& need : comparison.needs) {
-    const bool is_limit = !need.is_guarantee && need.text != "lost_acks==0";
-    if (is_limit && !Meets(cell, need)) return need.text;
-  }
-  return "";
+  return absl::c_none_of(cell.runs, missed) && absl::c_any_of(cell.runs, met);
 }
 
 bool Eligible(const Comparison& comparison, const ComparedCell& cell) {
-  return MissedLimit(comparison, cell).empty() &&
+  return MeetsExpectations(cell) &&
          absl::c_all_of(cell.runs,
                         [](const ComparedRun& run) {
                           return run.defect.empty() && run.dead.empty();
@@ -186,10 +173,12 @@ bool Eligible(const Comparison& comparison, const ComparedCell& cell) {
          });
 }
 
-bool IsSafer(const ComparedCell& a, const ComparedCell& b) {
-  if (a.loses != b.loses) return (a.loses & ~b.loses) == 0;
-  return a.risk_ranks != b.risk_ranks &&
-         absl::c_equal(a.risk_ranks, b.risk_ranks, std::less_equal());
+std::size_t RunsWith(const ComparedCell& cell, std::size_t guarantee,
+                     GuaranteeState state) {
+  return static_cast<std::size_t>(
+      absl::c_count_if(cell.runs, [&](const ComparedRun& run) {
+        return run.guarantees[guarantee] == state;
+      }));
 }
 
 }  // namespace wringer::reports

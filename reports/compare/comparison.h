@@ -17,7 +17,6 @@
 #include <vector>
 
 #include "reports/compare/measures.h"
-#include "reports/compare/yearly.h"
 
 namespace wringer::reports {
 
@@ -26,6 +25,21 @@ enum class GuaranteeState : std::uint8_t {
   kHolds,
   kViolated,
   kUndecided,
+};
+
+// What the clients got done over the time of the load, in equal periods.
+struct ServedTimeline {
+  struct Fault {
+    std::string text;  // "power-loss n1"
+    std::int64_t from_ns = 0;
+    std::int64_t to_ns = 0;  // at most the end of the load
+    bool operator==(const Fault&) const = default;
+  };
+  std::int64_t period_ns = 0;
+  std::vector<std::int64_t> reads{};  // successful, per second
+  std::vector<std::int64_t> writes{};
+  std::vector<Fault> faults{};  // those that had an effect
+  bool operator==(const ServedTimeline&) const = default;
 };
 
 struct ComparedRun {
@@ -51,16 +65,15 @@ struct ComparedRun {
   // The ids of the required steps that did not happen, separated by commas.
   std::string missed_steps{};
   bool unmeasured = false;  // `unmet` could not be measured
-  // True if the longest write outage lasted until a client's timeout. The
-  // cluster may have recovered earlier.
-  bool client_decides = false;
   // True if the load ended during a write outage, so its length is unknown.
   bool ends_in_outage = false;
-  // True if no read was issued during most of the longest write outage, because
-  // all clients were waiting. The figures for reads then omit that time.
+  // True if all clients were waiting for writes for a while, so that nobody
+  // tried whether reads were available.
   bool reads_blocked = false;
   std::uint64_t kinds_fired = 0;  // one bit for each kind of fault that fired
-  std::uint64_t kinds_at_leader = 0;  // those of them that hit a leader
+  ServedTimeline timeline{};
+
+  bool operator==(const ComparedRun&) const = default;
 };
 
 struct ComparedCell {
@@ -68,23 +81,18 @@ struct ComparedCell {
   std::vector<std::string> values;  // value on each axis, as TOML
   std::vector<std::string> labels;  // the same values, for display
   std::string command;              // repeats a run, without its seed
-  // What the design allows, even if no run showed it: for example "may lose
-  // acknowledged writes after a power loss". Empty if there is no such risk.
+  // What the design allows and another one does not, even if no run showed it:
+  // "may lose acknowledged writes after a power loss". May be empty.
   std::string risk{};
-  // One bit for each cause (mostly a class of faults) for which the design may
-  // lose acknowledged writes.
-  std::uint32_t loses = 0;
-  // An operator's command may make it lose writes. This is no bit of `loses`,
-  // because downtime can outweigh it (risk_ranks.h).
-  bool operator_may_lose = false;
-  // For each weakness, such as late syncs or downtime: the number of designs
-  // that are better in this respect.
-  std::vector<std::uint32_t> risk_ranks{};
-  // Parts of `name`, if some axis is a load: "lsm" and "count 1000".
+  // The two parts of `name`: "lsm" and "count 1000". `load` is empty if no axis
+  // is a load.
   std::string design{};
   std::string load{};
+  // With Comparison::curve_axis: the number on that axis, in its smallest unit,
+  // and the rest of the name, which the cells of one curve share.
+  std::int64_t position = 0;
+  std::string curve{};
   std::vector<ComparedRun> runs;  // by seed
-  std::optional<Year> year{};     // if rates were given, and the runs allow it
 };
 
 // A condition that a design must meet in every run: "lost_acks==0",
@@ -92,6 +100,7 @@ struct ComparedCell {
 struct Need {
   enum class Op : std::uint8_t { kEq, kNe, kLt, kLe, kGt, kGe };
   std::string text;
+  bool is_default = false;  // the user did not write it
   bool is_guarantee = false;
   std::size_t guarantee = 0;
   Measure measure = Measure::kLostAcks;
@@ -106,22 +115,23 @@ struct Comparison {
   std::string about;
   std::string command;            // makes this comparison again
   std::vector<std::string> axes;  // the scenario keys that are varied
-  // Indexes of the axes that are loads or other conditions, not design choices.
-  std::vector<std::size_t> loads;
+  // The index of the axis with the most values among those that are numbers.
+  std::optional<std::size_t> curve_axis;
   // For each cell, the expected cost of one year (yearly.h). Empty if not
   // requested.
   std::vector<std::string> years;
   // Workload, hardware, clocks and faults of all runs, as sentences.
   std::vector<std::string> tested;
-  std::string not_tried;  // common faults that no run had: "a crash, ..."
+  // The short form: "Faults: crash. Server tuning, library clients."
+  std::string conditions;
   std::vector<ComparedCell> cells;
   // Combinations that the scenario format refuses, with the reason.
   std::vector<std::string> left_out;
   std::size_t baseline = 0;
   std::vector<Need> needs;
-  std::vector<Measure> best;  // measures to choose by, the most important first
-  // An axis that is a timeout, if no run had a pause or a slow disk to test it.
-  std::string untested_timeout;
+  // The measures to choose by, the most important first. Empty: no design is
+  // recommended.
+  std::vector<Measure> best;
 };
 
 // Parses `text` into `*need`. Returns an empty string, or what is wrong with
@@ -135,18 +145,16 @@ bool Meets(const ComparedRun& run, const Need& need);
 bool Tested(const ComparedCell& cell, const Need& need);
 // True if a run tested the condition and no run broke it.
 bool Meets(const ComparedCell& cell, const Need& need);
-// Returns the first limit that the cell misses: "[expect]", or a need such as
-// "write_p99<5ms". Empty if there is none. Guarantees and "lost_acks==0" do not
-// count here, because the user selects these conditions on the HTML page.
-std::string MissedLimit(const Comparison& comparison, const ComparedCell& cell);
-// True if the cell meets all needs, and no run had a defect, ended with a
-// cluster that did not recover, or violated the scenario's [expect]. Also, at
-// least one run must have measured all entries of [expect].
+// True if no run violated the scenario's [expect], and at least one run has
+// measured all of its entries.
+bool MeetsExpectations(const ComparedCell& cell);
+// True if the cell meets all needs and [expect], and no run had a defect or
+// ended with a cluster that did not recover.
 bool Eligible(const Comparison& comparison, const ComparedCell& cell);
-// True if `a` is safer than `b`: the causes in `a.loses` are a strict subset of
-// `b.loses`. If the causes are equal, `a` must be better in one of the
-// `risk_ranks`, and worse in none.
-bool IsSafer(const ComparedCell& a, const ComparedCell& b);
+
+// The number of runs of `cell` in which `guarantee` has this `state`.
+std::size_t RunsWith(const ComparedCell& cell, std::size_t guarantee,
+                     GuaranteeState state);
 
 }  // namespace wringer::reports
 

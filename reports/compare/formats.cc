@@ -1,11 +1,14 @@
 #include "reports/compare/formats.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "reports/compare/answer.h"
+#include "reports/compare/statistics.h"
+#include "reports/compare/table.h"
 #include "reports/history/json_writer.h"
 
 namespace wringer::reports {
@@ -23,6 +26,8 @@ const char* UnitName(Unit unit) {
       return "per-second";
     case Unit::kBytes:
       return "bytes";
+    case Unit::kSpeed:
+      return "bytes-per-second";
     case Unit::kThousandths:
       return "thousandths";
   }
@@ -46,48 +51,78 @@ const char* StateName(GuaranteeState state) {
 class JsonDocument {
  public:
   explicit JsonDocument(const Comparison& comparison)
-      : c_(comparison), json_(&out_) {}
+      : c_(comparison),
+        recommends_(!Recommendation(comparison).empty()),
+        json_(&out_) {}
 
   std::string Write() {
-    json_.Object().Field("format", "wringer-compare-1");
+    json_.Object().Field("format", "wringer-compare-2");
     json_.Field("version", c_.version).Field("scenario", c_.path);
     json_.Field("title", c_.title).Field("about", c_.about);
     json_.Field("command", c_.command);
     json_.Field("axes", c_.axes);
-    json_.List("loads", c_.loads,
-               [&](std::size_t axis) { return c_.axes[axis]; });
+    json_.Key("curve_axis");
+    c_.curve_axis ? json_.Uint(*c_.curve_axis) : json_.Null();
     json_.Field("baseline", c_.baseline);
     json_.List("needs", c_.needs, &Need::text);
     json_.List("best", c_.best, [](Measure best) { return Info(best).id; });
-    json_.Field("head", Headline(c_));
-    json_.List("winners", BestCells(c_), [](std::size_t cell) { return cell; });
-    Answers();
-    json_.Field("riskier", RiskierCells(c_));
+    json_.Field("head", Recommendation(c_));
+    json_.Field("risks", RiskNotes(c_));
     json_.Field("refused", RefusedCells(c_));
     json_.Field("left_out", c_.left_out);
     json_.Field("years", c_.years);
     json_.Field("tested", c_.tested);
     json_.Field("notes", FairnessOf(c_));
-    json_.Field("guarantee_notes", GuaranteeNotes(c_));
+    json_.Field("warnings", Warnings(c_));
     Columns();
-    json_.List("front", Front(c_)).Key("cells").Array();
-    for (const ComparedCell& cell : c_.cells) Cell(cell);
+    Rows();
+    json_.Key("cells").Array();
+    for (std::size_t i = 0; i < c_.cells.size(); ++i) Cell(i);
     json_.End().End();
     return std::move(out_);
   }
 
  private:
-  void Answers() {
-    json_.Key("answers").Array();
-    for (const Answer& answer : AnswersOf(c_)) {
-      json_.Object()
-          .Field("measure", answer.measure)
-          .Field("cell", answer.cell)
-          .Field("value", answer.value)
-          .Field("against", answer.against)
-          .Field("clear", answer.clear)
-          .Field("load", answer.load)
-          .End();
+  void Number(std::int64_t value) {
+    value == kNoValue ? json_.Null() : json_.Int(value);
+  }
+
+  void Rows() {
+    const std::vector<ComparisonRow> table = FullTable(c_);
+    const std::vector<ComparisonRow> few = ShortTable(table);
+    json_.Key("rows").Array();
+    for (const ComparisonRow& row : table) {
+      json_.Object().Field("title", row.title);
+      json_.Field("measure", row.measure ? Info(*row.measure).id : "");
+      json_.Field("guarantee",
+                  row.guarantee ? Guarantees()[*row.guarantee].id : "");
+      json_.Field("short", std::ranges::count(few, row.title,
+                                              &ComparisonRow::title) > 0);
+      json_.List("texts", row.entries,
+                 [](const ComparisonEntry& entry) { return TextOf(entry); });
+      json_.Key("failed").Array();
+      for (const ComparisonEntry& entry : row.entries) {
+        json_.Bool(entry.sign == ComparisonEntry::Sign::kFailed);
+      }
+      json_.End().End();
+    }
+    json_.End();
+  }
+
+  void Timelines(const ComparedCell& cell) {
+    constexpr std::size_t kMaxTimelines = 16;
+    json_.Key("timelines").Array();
+    for (std::size_t i = 0; i < std::min(cell.runs.size(), kMaxTimelines);
+         ++i) {
+      const ServedTimeline& timeline = cell.runs[i].timeline;
+      json_.Object().Field("period_ns", timeline.period_ns);
+      json_.List("reads", timeline.reads).List("writes", timeline.writes);
+      json_.Key("faults").Array();
+      for (const ServedTimeline::Fault& fault : timeline.faults) {
+        json_.Object().Field("text", fault.text);
+        json_.Field("from_ns", fault.from_ns).Field("to_ns", fault.to_ns).End();
+      }
+      json_.End().End();
     }
     json_.End();
   }
@@ -102,9 +137,7 @@ class JsonDocument {
           .Field("about", info.about)
           .Field("unit", UnitName(info.unit))
           .Field("more", info.more_is_better)
-          .Field("relative", info.relative)
           .Field("worst", info.worst)
-          .Field("blur", info.blur)
           .End();
     }
     json_.End().Key("guarantees").Array();
@@ -115,34 +148,32 @@ class JsonDocument {
     for (const ComparedRun& run : c_.cells[0].runs) {
       json_.String(absl::StrCat(run.seed));
     }
-    json_.End().Key("ranks");
-    if (const auto ranks = IntervalOfMedian(c_.cells[0].runs.size())) {
-      json_.Array().Uint(ranks->low).Uint(ranks->high).End();
-    } else {
-      json_.Null();
-    }
+    json_.End();
   }
 
-  void Cell(const ComparedCell& cell) {
+  void Cell(std::size_t index) {
+    const ComparedCell& cell = c_.cells[index];
     json_.Object().Field("name", cell.name);
     json_.Field("labels", cell.labels);
     json_.Field("command", cell.command);
     json_.Field("eligible", Eligible(c_, cell));
-    json_.Field("missed", MissedLimit(c_, cell));
-    json_.Field("risk", cell.risk).Field("loses", std::uint64_t{cell.loses});
-    json_.Key("risk_ranks").Array();
-    for (const std::uint32_t rank : cell.risk_ranks) json_.Uint(rank);
-    json_.End();
-    json_.Key("values").Object();
-    for (const Measure measure : MeasuresShown(c_)) {
+    json_.Field("risk", cell.risk);
+    json_.Field("position", cell.position).Field("curve", cell.curve);
+    json_.Field("recommended", recommends_ && Choose(c_, cell.load).cells ==
+                                                  std::vector{index});
+    const std::optional<Measure> bottleneck = BottleneckOf(cell);
+    json_.Field("bottleneck", bottleneck ? Info(*bottleneck).id : "");
+    const std::vector<Measure> measures = MeasuresShown(c_);
+    json_.Key("figures").Object();
+    for (const Measure measure : measures) {
+      json_.Key(Info(measure).id);
+      Number(SpreadOf(cell, measure).figure);
+    }
+    json_.End().Key("values").Object();
+    for (const Measure measure : measures) {
       json_.Key(Info(measure).id).Array();
       for (const ComparedRun& run : cell.runs) {
-        const std::int64_t value = run.values[std::size_t(measure)];
-        if (value == kNoValue) {
-          json_.Null();
-        } else {
-          json_.Int(value);
-        }
+        Number(run.values[std::size_t(measure)]);
       }
       json_.End();
     }
@@ -160,6 +191,7 @@ class JsonDocument {
     TextsBySeed("defects", cell, &ComparedRun::defect);
     TextsBySeed("dead", cell, &ComparedRun::dead);
     TextsBySeed("unmet", cell, &ComparedRun::unmet);
+    Timelines(cell);
     json_.End();
   }
 
@@ -173,6 +205,7 @@ class JsonDocument {
   }
 
   const Comparison& c_;
+  const bool recommends_;
   std::string out_;
   JsonWriter json_;
 };
@@ -238,35 +271,30 @@ std::string ComparisonCsv(const Comparison& comparison) {
   return out;
 }
 
-std::string ComparisonMarkdown(const Comparison& comparison) {
-  std::string out = absl::StrCat("**", MarkdownCell(comparison.title), "** ",
-                                 Headline(comparison), "\n\n");
-  std::vector<std::string> row = {FiguresTitle(comparison)};
+std::string ComparisonMarkdown(const Comparison& comparison, bool verbose) {
+  std::string out =
+      absl::StrCat("**", MarkdownCell(comparison.title), "**\n\n");
+  std::vector<std::string> row = {
+      RunsText(comparison.cells.size(), comparison.cells[0].runs.size())};
   for (const ComparedCell& cell : comparison.cells) row.push_back(cell.name);
   MarkdownRow(row, &out);
   absl::StrAppend(&out, "|---|");
   for (std::size_t i = 1; i < row.size(); ++i) absl::StrAppend(&out, "--:|");
   absl::StrAppend(&out, "\n");
-  for (const std::size_t i : GuaranteesShown(comparison)) {
-    row = {Guarantees()[i].title};
-    for (const ComparedCell& cell : comparison.cells) {
-      row.push_back(GuaranteeText(cell, i));
+  const std::vector<ComparisonRow> table = FullTable(comparison);
+  for (const ComparisonRow& one : verbose ? table : ShortTable(table)) {
+    row = {one.title};
+    for (const ComparisonEntry& entry : one.entries) {
+      row.push_back(TextOf(entry));
     }
     MarkdownRow(row, &out);
   }
-  for (const Measure measure : MeasuresShown(comparison)) {
-    row = {Info(measure).title};
-    for (const ComparedCell& cell : comparison.cells) {
-      row.push_back(
-          ValueText(Info(measure).unit, SpreadOf(cell, measure).figure));
-    }
-    MarkdownRow(row, &out);
-  }
-  for (const auto& notes :
-       {RiskierCells(comparison), RefusedCells(comparison), comparison.years,
-        comparison.tested, GuaranteeNotes(comparison)}) {
+  for (const std::vector<std::string>& notes :
+       {std::vector{Recommendation(comparison)}, RiskNotes(comparison),
+        comparison.years, Warnings(comparison),
+        verbose ? comparison.tested : std::vector{comparison.conditions}}) {
     for (const std::string& note : notes) {
-      absl::StrAppend(&out, "\n", note, "\n");
+      if (!note.empty()) absl::StrAppend(&out, "\n", note, "\n");
     }
   }
   absl::StrAppend(&out, "\nGenerated by `", comparison.command, "`\n");

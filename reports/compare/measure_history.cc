@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
 #include "reports/check/facts/index.h"
 #include "reports/check/staleness.h"
 #include "reports/stats/availability.h"
@@ -37,8 +38,23 @@ class ClientLatency {
                     QuantileOf(all_, per_million));
   }
 
+  // Like Quantile, but all calls have the same weight, as Little's law needs.
+  std::int64_t Mean() const {
+    return ok_.empty() ? kNoValue : std::max(MeanOf(ok_), MeanOf(all_));
+  }
+
  private:
   using ByClient = std::map<std::uint32_t, std::vector<std::int64_t>>;
+
+  static std::int64_t MeanOf(const ByClient& clients) {
+    __int128 sum = 0;
+    std::int64_t count = 0;
+    for (const auto& [client, latencies] : clients) {
+      sum = absl::c_accumulate(latencies, sum);
+      count += std::ssize(latencies);
+    }
+    return static_cast<std::int64_t>(sum / count);
+  }
 
   static std::int64_t QuantileOf(const ByClient& clients,
                                  std::uint32_t per_million) {
@@ -150,25 +166,62 @@ std::int64_t AllGroupsLed(const History& history) {
   return last;
 }
 
+// Calls `note(call, reads)` for operations, transactions, exchanges and scans.
+template <typename Note>
+void ForEachCall(const History& history, Note note) {
+  for (const Operation& op : history.ops()) note(op, IsRead(op));
+  for (const auto& txn : history.transactions()) note(txn, txn.ReadsOnly());
+  for (const auto& call : history.exchanges()) note(call, call.ReadsOnly());
+  for (const Scan& scan : history.scans()) note(scan, true);
+}
+
 }  // namespace
 
+std::int64_t EndOfResponses(const History& history, std::int64_t to_ns) {
+  std::int64_t last = 0;
+  ForEachCall(history, [&](const auto& call, bool) {
+    if (call.call_ns < to_ns) last = std::max(last, call.return_ns);
+  });
+  return std::min(last, to_ns - 1) + 1;
+}
+
+ServedTimeline MeasureTimeline(const History& history, std::int64_t to_ns) {
+  // Enough to show an election in a run of 10 s, and few enough to be smooth.
+  constexpr std::int64_t kPeriods = 80;
+  const std::int64_t period = std::max<std::int64_t>(1, to_ns / kPeriods);
+  ServedTimeline timeline{.period_ns = period,
+                          .reads = std::vector<std::int64_t>(kPeriods),
+                          .writes = std::vector<std::int64_t>(kPeriods)};
+  ForEachCall(history, [&](const auto& call, bool reads) {
+    const std::int64_t index = call.return_ns / period;
+    if (call.outcome == Outcome::kOk && call.call_ns >= 0 && index < kPeriods) {
+      ++(reads ? timeline.reads : timeline.writes)[std::size_t(index)];
+    }
+  });
+  for (auto* const counts : {&timeline.reads, &timeline.writes}) {
+    for (std::int64_t& count : *counts) count = count * kSecondNs / period;
+  }
+  for (const FaultWindow& fault : history.faults()) {
+    if (!fault.effective || fault.start_ns >= to_ns) continue;
+    timeline.faults.push_back(
+        {absl::StrCat(fault.kind, " ", fault.target),
+         std::max<std::int64_t>(0, fault.start_ns),
+         std::clamp<std::int64_t>(fault.stop_ns, 0, to_ns)});
+  }
+  return timeline;
+}
+
 Interval SteadyState(const History& history, const Interval& load) {
-  const auto for_each_call = [&](const auto& note) {
-    absl::c_for_each(history.ops(), note);
-    absl::c_for_each(history.transactions(), note);
-    absl::c_for_each(history.scans(), note);
-    absl::c_for_each(history.exchanges(), note);
-  };
   std::int64_t call = load.to_ns;
   std::int64_t answer = load.to_ns;
-  for_each_call([&](const auto& op) {
+  ForEachCall(history, [&](const auto& op, bool) {
     if (op.call_ns < load.from_ns) return;
     call = std::min(call, op.call_ns);
     if (op.outcome == Outcome::kOk) answer = std::min(answer, op.return_ns);
   });
   const std::int64_t serving = std::max(answer, AllGroupsLed(history));
   std::int64_t drained = serving;
-  for_each_call([&](const auto& op) {
+  ForEachCall(history, [&](const auto& op, bool) {
     if (op.call_ns < load.from_ns || op.call_ns >= serving) return;
     drained = std::max(drained, op.return_ns);
   });
@@ -215,6 +268,8 @@ void MeasureHistory(const History& history, std::int64_t from_ns,
   Fill(Measure::kReadP50, reads.latency, 500'000, values);
   Fill(Measure::kReadP99, reads.latency, 990'000, values);
   Fill(Measure::kReadP999, reads.latency, 999'000, values);
+  (*values)[std::size_t(Measure::kWriteMean)] = writes.latency.Mean();
+  (*values)[std::size_t(Measure::kReadMean)] = reads.latency.Mean();
   Fill(Measure::kScanP50, scans.latency, 500'000, values);
   Fill(Measure::kScanP99, scans.latency, 990'000, values);
   const std::int64_t length = std::max<std::int64_t>(1, steady.length());

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "reports/compare/comparison.h"
 #include "reports/compare/measures.h"
 #include "reports/history/history.h"
 #include "reports/stats/availability.h"
@@ -32,6 +33,13 @@ Interval SteadyState(const History& history, const Interval& load);
 void MeasureHistory(const History& history, std::int64_t from_ns,
                     std::int64_t to_ns, std::size_t regions,
                     MeasuredValues* values);
+
+// Returns the time just after the last response to a call made before `to_ns`,
+// or `to_ns` if that is earlier.
+std::int64_t EndOfResponses(const History& history, std::int64_t to_ns);
+
+// The successful calls and the effective faults in [0, to_ns).
+ServedTimeline MeasureTimeline(const History& history, std::int64_t to_ns);
 
 }  // namespace wringer::reports
 

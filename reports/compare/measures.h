@@ -24,12 +24,16 @@ enum class Measure : std::uint8_t {
   kCanRead,
   kWriteOutage,
   kReadOutage,
+  kElection,
+  kCatchUp,
   kSettles,
   kThroughput,
   kWriteP50,
+  kWriteMean,
   kWriteP99,
   kWriteP999,
   kReadP50,
+  kReadMean,
   kReadP99,
   kReadP999,
   kSlowestRegion,
@@ -48,14 +52,22 @@ enum class Measure : std::uint8_t {
   kSyncs,
   kDiskWritten,
   kWriteAmplification,
+  kEngineAmplification,
+  kLogAmplification,
+  kDeviceRequests,
   kDeviceRead,
+  kReadSpeed,
+  kCacheHits,
   kDiskUsed,
+  kCpuBusy,
+  kDiskBusy,
+  kNetworkBusy,
+  kEngineReadsBusy,
+  kEngineWritesBusy,
+  kSyncsBusy,
 };
 inline constexpr std::size_t kMeasureCount =
-    std::size_t(Measure::kDiskUsed) + 1;
-
-// True for the resources that a design uses; clients do not notice them.
-inline bool IsCost(Measure measure) { return measure >= Measure::kMessages; }
+    std::size_t(Measure::kSyncsBusy) + 1;
 
 enum class Unit : std::uint8_t {
   kTime,   // ns
@@ -63,7 +75,16 @@ enum class Unit : std::uint8_t {
   kCount,
   kRate,  // per second
   kBytes,
+  kSpeed,        // bytes per second
   kThousandths,  // of a count or a ratio
+};
+
+// When the short table has a row for a measure that the user has not named.
+enum class Shown : std::uint8_t {
+  kAlways,
+  kIfAny,  // unless it is negligible in every design
+  kIfItDiffers,
+  kNever,  // it says little that other rows do not
 };
 
 struct MeasureInfo {
@@ -83,6 +104,7 @@ struct MeasureInfo {
   // margin. For outages and the time to settle, a difference is also ignored if
   // both values are below 50 ms.
   std::int64_t blur;
+  Shown shown;
 };
 
 const MeasureInfo& Info(Measure measure);

@@ -1,10 +1,13 @@
 #include "reports/compare/page.h"
 
+#include <iterator>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/compare/answer.h"
 #include "reports/compare/formats.h"
+#include "reports/compare/table.h"
 #include "reports/compare/text.h"
 #include "reports/render/html.h"
 #include "reports/render/html_text.h"
@@ -13,59 +16,30 @@ namespace wringer::reports {
 namespace {
 
 std::string PageHeader(const Comparison& c) {
-  const std::size_t seeds = c.cells[0].runs.size();
   std::string out = absl::StrCat(
-      "<header>\n<p class=\"ids\">", InTag("span", c.title), " ",
-      InTag("span",
-            absl::StrCat(c.cells.size(),
-                         c.cells.size() == 1 ? " design" : " designs",
-                         " \u00d7 ", seeds, seeds == 1 ? " seed" : " seeds")),
-      " ", InTag("span", c.version), "</p>\n<div id=\"answer\">",
-      InTag("h1", Headline(c)), "\n<ul>\n");
-  for (const Answer& answer : AnswersOf(c)) {
-    absl::StrAppend(&out, "<li>",
-                    answer.load.empty()
-                        ? ""
-                        : HtmlEscaped(absl::StrCat("With ", answer.load, ", ")),
-                    HtmlEscaped(answer.measure), ": ", InTag("b", answer.cell),
-                    ", ", HtmlEscaped(answer.value),
-                    answer.against.empty() ? "" : "; ",
-                    HtmlEscaped(answer.against), "</li>\n");
+      "<header>\n<p class=\"ids\">", InTag("span", c.path), " ",
+      InTag("span", RunsText(c.cells.size(), c.cells[0].runs.size())), " ",
+      InTag("span", c.version), "</p>\n<div id=\"answer\">",
+      InTag("h1", c.title), "\n");
+  if (!c.about.empty()) absl::StrAppend(&out, InTag("p", c.about), "\n");
+  if (const std::string advice = Recommendation(c); !advice.empty()) {
+    absl::StrAppend(&out, "<p class=\"advice\">", HtmlEscaped(advice),
+                    "</p>\n");
   }
-  for (const std::string& riskier : RiskierCells(c)) {
-    absl::StrAppend(&out, InTag("li", absl::StrCat("Riskier: ", riskier)),
-                    "\n");
-  }
-  return absl::StrCat(
-      out,
-      "</ul></div>\n<div class=\"repro\"><span>Reproduce</span>"
-      "<code id=\"command\">",
-      HtmlEscaped(c.command),
-      "</code><button type=\"button\" id=\"copy\" hidden>Copy</button></div>\n"
-      "</header>\n");
+  return absl::StrCat(out, "</div>\n</header>\n");
 }
 
 // For browsers without JavaScript; the script replaces it with its own table.
 std::string PlainTable(const Comparison& c) {
-  std::string out = "<table><thead><tr>";
-  absl::StrAppend(&out, InTag("td", FiguresTitle(c)));
+  std::string out = "<table><thead><tr><td></td>";
   for (const ComparedCell& cell : c.cells) {
     absl::StrAppend(&out, InTag("th", cell.name));
   }
   absl::StrAppend(&out, "</tr></thead>\n<tbody>\n");
-  for (const std::size_t i : GuaranteesShown(c)) {
-    absl::StrAppend(&out, "<tr>", InTag("th", Guarantees()[i].title));
-    for (const ComparedCell& cell : c.cells) {
-      absl::StrAppend(&out, InTag("td", GuaranteeText(cell, i)));
-    }
-    absl::StrAppend(&out, "</tr>\n");
-  }
-  for (const Measure measure : MeasuresShown(c)) {
-    absl::StrAppend(&out, "<tr>", InTag("th", Info(measure).title));
-    for (const ComparedCell& cell : c.cells) {
-      absl::StrAppend(&out,
-                      InTag("td", ValueText(Info(measure).unit,
-                                            SpreadOf(cell, measure).figure)));
+  for (const ComparisonRow& row : ShortTable(FullTable(c))) {
+    absl::StrAppend(&out, "<tr>", InTag("th", row.title));
+    for (const ComparisonEntry& entry : row.entries) {
+      absl::StrAppend(&out, InTag("td", TextOf(entry)));
     }
     absl::StrAppend(&out, "</tr>\n");
   }
@@ -81,18 +55,15 @@ std::string Section(Slice title, const std::vector<std::string>& notes) {
 }
 
 std::string TestedSection(const Comparison& c) {
-  std::vector<std::string> notes = c.years;
-  notes.insert(notes.end(), c.tested.begin(), c.tested.end());
-  for (const std::string& note : GuaranteeNotes(c)) notes.push_back(note);
-  return Section("What was tested", notes);
-}
-
-std::string Notes(const Comparison& c) {
-  std::vector<std::string> notes = FairnessOf(c);
-  for (const std::string& left_out : c.left_out) {
-    notes.push_back(absl::StrCat("Cannot run: ", left_out));
-  }
-  return Section("Is the comparison fair?", notes);
+  std::vector<std::string> notes = {c.conditions};
+  absl::c_copy(c.tested, std::back_inserter(notes));
+  absl::c_copy(FairnessOf(c), std::back_inserter(notes));
+  return absl::StrCat(
+      Section("What was tested", notes),
+      "<div class=\"repro\"><span>Reproduce</span><code id=\"command\">",
+      HtmlEscaped(c.command),
+      "</code><button type=\"button\" id=\"copy\" "
+      "hidden>Copy</button></div>\n");
 }
 
 }  // namespace
@@ -101,14 +72,13 @@ std::string ComparisonPage(const Comparison& comparison) {
   const Style style{.color = false, .ascii = false, .width = 100};
   return FilledTemplate(
       InTag("title", absl::StrCat(comparison.title, " - wringer compare")),
-      absl::StrCat("<main>\n", PageHeader(comparison), "<div id=\"compare\">\n",
-                   PlainTable(comparison), "</div>\n",
-                   TestedSection(comparison), Notes(comparison),
-                   "<details class=\"text\"><summary>The same comparison as "
-                   "text</summary><pre>",
-                   HtmlEscaped(ComparisonText(comparison, style)),
-                   "</pre></details>\n</main>\n",
-                   DataElement(ComparisonJson(comparison))));
+      absl::StrCat(
+          "<main>\n", PageHeader(comparison), "<div id=\"compare\">\n",
+          PlainTable(comparison), "</div>\n", TestedSection(comparison),
+          "<details class=\"text\"><summary>All results as text</summary><pre>",
+          HtmlEscaped(ComparisonText(comparison, style, /*verbose=*/true)),
+          "</pre></details>\n</main>\n",
+          DataElement(ComparisonJson(comparison))));
 }
 
 }  // namespace wringer::reports

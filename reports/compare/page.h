@@ -1,7 +1,6 @@
-// A comparison as one HTML file that opens offline. It holds the conclusion and
-// the table of results as text, the data ("wringer-compare-1", formats.h), and
-// a script. The script lets a reader inspect every run, and change the
-// conditions that a design must meet.
+// A comparison as one HTML file that opens offline. It holds the table of
+// results as text, the data ("wringer-compare-2", formats.h), and a script. The
+// script draws curves, timelines and utilization, and shows every run.
 #ifndef WR_REPORTS_COMPARE_PAGE_H_
 #define WR_REPORTS_COMPARE_PAGE_H_
 

@@ -57,45 +57,6 @@ std::int64_t Cost(const ComparedCell& cell, Measure measure) {
   return Info(measure).more_is_better ? -spread.figure : spread.figure;
 }
 
-// True if `a` and `b` differ by less than the error of the simulator's model.
-bool Blurred(const MeasureInfo& info, std::int64_t a, std::int64_t b) {
-  // An outage shorter than this is only a slow operation, so it is ignored.
-  constexpr std::int64_t kShortestOutage = 50'000'000;
-  const std::int64_t larger = std::max(std::abs(a), std::abs(b));
-  const bool outage =
-      info.worst && info.unit == Unit::kTime && Slice(info.id) != "stale_age";
-  if (outage && larger < kShortestOutage) {
-    return true;
-  }
-  return static_cast<__int128>(std::abs(a - b)) * 1'000 <=
-         static_cast<__int128>(larger) * info.blur;
-}
-
-// The yearly estimate includes the mean failover time of only a few runs, so
-// only a large difference counts.
-bool HasLessDowntime(const ComparedCell& a, const ComparedCell& b) {
-  constexpr double kMargin = 1.5;
-  return a.year && b.year &&
-         kMargin * a.year->outage_seconds < b.year->outage_seconds;
-}
-
-bool Dominates(const ComparedCell& a, const ComparedCell& b,
-               const std::vector<Measure>& measures) {
-  if (HasLessDowntime(b, a)) return false;
-  bool better = HasLessDowntime(a, b);
-  for (const Measure measure : measures) {
-    const std::int64_t cost_a = Cost(a, measure);
-    const std::int64_t cost_b = Cost(b, measure);
-    const bool known = std::max(cost_a, cost_b) != kNoCost;
-    if (known && Blurred(Info(measure), cost_a, cost_b)) continue;
-    const Difference difference = DifferenceOf(a, b, measure);
-    if (difference.has_interval && !difference.clear()) continue;
-    if (cost_a > cost_b) return false;
-    better = better || cost_a < cost_b;
-  }
-  return better;
-}
-
 // True if so many runs of `worse` are clearly worse than every run of `better`
 // that chance is an unlikely cause. If both designs were equal, the k worst of
 // 2n runs would all belong to `worse` with the probability
@@ -136,38 +97,27 @@ Difference DifferenceOfWorst(const ComparedCell& cell, const ComparedCell& base,
           .high = repeats ? size : std::max<std::int64_t>(size, 0)};
 }
 
-// Removes the cells that are clearly worse in `measure` than another one. A
-// cell without a value is worse than any cell with a value.
-void KeepBest(const Comparison& comparison, Measure measure,
-              std::vector<std::size_t>* cells) {
-  const std::vector<std::size_t> rivals = *cells;
-  std::erase_if(*cells, [&](std::size_t i) {
-    const ComparedCell& cell = comparison.cells[i];
-    const std::int64_t cost = Cost(cell, measure);
-    return absl::c_any_of(rivals, [&](std::size_t other) {
-      const ComparedCell& rival = comparison.cells[other];
-      if (Cost(rival, measure) >= cost) return false;
-      return cost == kNoCost || DifferenceOf(rival, cell, measure).clear();
-    });
-  });
-}
-
-// Removes the cells with clearly more downtime in a year than another one.
-void KeepLeastDowntime(const Comparison& comparison,
-                       std::vector<std::size_t>* cells) {
-  const std::vector<std::size_t> rivals = *cells;
-  std::erase_if(*cells, [&](std::size_t i) {
-    return absl::c_any_of(rivals, [&](std::size_t other) {
-      return HasLessDowntime(comparison.cells[other], comparison.cells[i]);
-    });
-  });
-}
-
 }  // namespace
 
+bool Blurred(const MeasureInfo& info, std::int64_t a, std::int64_t b) {
+  // An outage shorter than this is only a slow operation, so it is ignored.
+  constexpr std::int64_t kShortestOutage = 50'000'000;
+  const std::int64_t larger = std::max(std::abs(a), std::abs(b));
+  const bool outage =
+      info.worst && info.unit == Unit::kTime && Slice(info.id) != "stale_age";
+  if (outage && larger < kShortestOutage) {
+    return true;
+  }
+  return static_cast<__int128>(std::abs(a - b)) * 1'000 <=
+         static_cast<__int128>(larger) * info.blur;
+}
+
 Spread SpreadOf(const ComparedCell& cell, Measure measure) {
+  const bool needs_reads =
+      measure == Measure::kCanRead || measure == Measure::kReadOutage;
   std::vector<std::int64_t> values;
   for (const ComparedRun& run : cell.runs) {
+    if (needs_reads && run.reads_blocked) return {};
     if (ValueOf(run, measure) != kNoValue) {
       values.push_back(ValueOf(run, measure));
     }
@@ -178,9 +128,27 @@ Spread SpreadOf(const ComparedCell& cell, Measure measure) {
   const MeasureInfo& info = Info(measure);
   const std::int64_t worst =
       info.more_is_better ? values.front() : values.back();
-  return {values.size(), values[last / 2], values[last * 5 / 100],
-          values[(last * 95 + 99) / 100],
-          info.worst ? worst : values[last / 2]};
+  return {values.size(), info.worst ? worst : values[last / 2]};
+}
+
+std::optional<Measure> BottleneckOf(const ComparedCell& cell) {
+  // At 80 %, requests to an M/M/1 queue wait four times as long as they are
+  // served.
+  constexpr std::int64_t kSaturated = 800'000;
+  using enum Measure;
+  // The engine is also busy while it waits for saturated hardware. Syncs come
+  // last, because under group commit one is nearly always in progress.
+  for (const std::vector<Measure>& layer :
+       {std::vector{kCpuBusy, kDiskBusy, kNetworkBusy},
+        {kEngineReadsBusy, kEngineWritesBusy},
+        {kSyncsBusy}}) {
+    const auto busy = [&cell](Measure one) {
+      return SpreadOf(cell, one).figure;
+    };
+    const Measure busiest = std::ranges::max(layer, {}, busy);
+    if (busy(busiest) >= kSaturated) return busiest;
+  }
+  return std::nullopt;
 }
 
 std::optional<Ranks> IntervalOfMedian(std::size_t n) {
@@ -219,104 +187,26 @@ Difference DifferenceOf(const ComparedCell& cell, const ComparedCell& base,
   return result;
 }
 
-std::vector<std::size_t> EligibleCells(const Comparison& comparison) {
-  std::vector<std::size_t> cells;
-  for (std::size_t i = 0; i < comparison.cells.size(); ++i) {
-    if (Eligible(comparison, comparison.cells[i])) cells.push_back(i);
+Choice Choose(const Comparison& comparison, Slice load) {
+  const std::vector<ComparedCell>& cells = comparison.cells;
+  Choice choice;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    if (cells[i].load == load && Eligible(comparison, cells[i])) {
+      choice.cells.push_back(i);
+    }
   }
-  return cells;
-}
-
-std::vector<std::size_t> SafestCells(const Comparison& comparison) {
-  const std::vector<std::size_t> eligible = EligibleCells(comparison);
-  std::vector<std::size_t> safest;
-  for (const std::size_t i : eligible) {
-    const bool riskier = absl::c_any_of(eligible, [&](std::size_t other) {
-      return IsSafer(comparison.cells[other], comparison.cells[i]);
-    });
-    if (!riskier) safest.push_back(i);
-  }
-  return safest;
-}
-
-std::vector<std::size_t> BestCells(const Comparison& comparison) {
-  // "Not clearly worse" is not transitive. Without the front, a design could
-  // win only because a third one has eliminated a better rival.
-  std::vector<std::size_t> cells = Front(comparison);
+  if (choice.cells.empty()) return choice;
   for (const Measure measure : comparison.best) {
-    const bool write_availability =
-        measure == Measure::kCanWrite || measure == Measure::kWriteOutage;
-    if (write_availability) KeepLeastDowntime(comparison, &cells);
-    KeepBest(comparison, measure, &cells);
-  }
-  KeepLeastDowntime(comparison, &cells);
-  return cells;
-}
-
-std::vector<std::size_t> Front(const Comparison& comparison) {
-  const auto beaten_by = [&](const std::vector<std::size_t>& others) {
-    return [&](std::size_t cell) {
-      return absl::c_any_of(others, [&](std::size_t other) {
-        return Dominates(comparison.cells[other], comparison.cells[cell],
-                         comparison.best);
-      });
+    const auto cost = [&](std::size_t i) { return Cost(cells[i], measure); };
+    const std::size_t best = std::ranges::min(choice.cells, {}, cost);
+    const auto is_worse = [&](std::size_t i) {
+      return cost(i) > cost(best) &&
+             (cost(i) == kNoCost ||
+              DifferenceOf(cells[best], cells[i], measure).clear());
     };
-  };
-  // The "front" is the set of cells that no other cell beats. Dominates ignores
-  // small differences, but they can add up: if A beats B and B beats C, A may
-  // not beat C. So only an unbeaten cell may remove another cell.
-  std::vector<std::size_t> front = SafestCells(comparison);
-  for (;;) {
-    std::vector<std::size_t> unbeaten = front;
-    std::erase_if(unbeaten, beaten_by(front));
-    if (std::erase_if(front, beaten_by(unbeaten)) == 0) break;
+    if (std::erase_if(choice.cells, is_worse) > 0) choice.decided_by = measure;
   }
-  // Cells may beat each other in a cycle, and then none of them is unbeaten.
-  // Remove a cell if another one beats it, directly or through others, and is
-  // not in a cycle with it.
-  const std::vector<std::size_t> left = front;
-  const auto with_all_above = [&](std::size_t cell) {
-    std::vector<std::size_t> above = {cell};
-    for (std::size_t i = 0; i < above.size(); ++i) {
-      for (const std::size_t other : left) {
-        if (!absl::c_linear_search(above, other) &&
-            beaten_by({other})(above[i])) {
-          above.push_back(other);
-        }
-      }
-    }
-    return above;
-  };
-  std::erase_if(front, [&](std::size_t cell) {
-    return absl::c_any_of(with_all_above(cell), [&](std::size_t other) {
-      return !absl::c_linear_search(with_all_above(other), cell);
-    });
-  });
-  return front;
-}
-
-std::vector<Choice> Choose(const Comparison& comparison) {
-  const std::vector<std::size_t> cells = SafestCells(comparison);
-  std::vector<Choice> choices;
-  for (const Measure measure : comparison.best) {
-    std::vector<std::size_t> order;
-    for (const std::size_t i : cells) {
-      if (SpreadOf(comparison.cells[i], measure).runs > 0) order.push_back(i);
-    }
-    if (order.empty()) continue;
-    absl::c_stable_sort(order, [&](std::size_t a, std::size_t b) {
-      return Cost(comparison.cells[a], measure) <
-             Cost(comparison.cells[b], measure);
-    });
-    Choice choice{.measure = measure, .cell = order[0]};
-    if (order.size() > 1) {
-      choice.next = order[1];
-      choice.difference = DifferenceOf(comparison.cells[order[0]],
-                                       comparison.cells[order[1]], measure);
-    }
-    choices.push_back(choice);
-  }
-  return choices;
+  return choice;
 }
 
 const ComparedRun& WorstRun(const ComparedCell& cell) {

@@ -1,5 +1,5 @@
 // Statistics over the runs of many seeds: spreads, differences with intervals,
-// the best trade-offs, and the choice of a design under given needs.
+// the bottleneck, and the choice of a design under given needs.
 //
 // The code only sorts integers and picks some of them, such as the median. So
 // it assumes no distribution and draws no random numbers. Each run is measured
@@ -19,14 +19,20 @@ namespace wringer::reports {
 // The values of one measure over all runs that have it.
 struct Spread {
   std::size_t runs = 0;  // 0: the other fields are not valid
-  std::int64_t median = kNoValue;
-  std::int64_t low = kNoValue;  // 5th percentile
-  std::int64_t high = kNoValue;
   // The value used to rank the design: the median, or the worst run if
   // MeasureInfo::worst.
   std::int64_t figure = kNoValue;
 };
+// Empty for the availability and the outage of reads if one run had
+// ComparedRun::reads_blocked, because the worst run is then unknown.
 Spread SpreadOf(const ComparedCell& cell, Measure measure);
+
+// True if `a` and `b` differ by less than the error of the simulator's model.
+bool Blurred(const MeasureInfo& info, std::int64_t a, std::int64_t b);
+
+// The resource that limits the throughput of the design, as its measure of
+// utilization. Nullopt if none is saturated.
+std::optional<Measure> BottleneckOf(const ComparedCell& cell);
 
 // Returns two 0-based indexes into `n` sorted runs. The median over all
 // possible seeds lies between their values, with a confidence of at least 95 %.
@@ -59,35 +65,14 @@ struct Difference {
 Difference DifferenceOf(const ComparedCell& cell, const ComparedCell& base,
                         Measure measure);
 
-// The indexes of the cells for which Eligible() is true.
-std::vector<std::size_t> EligibleCells(const Comparison& comparison);
-// The eligible cells for which no other eligible cell is safer.
-std::vector<std::size_t> SafestCells(const Comparison& comparison);
-
-// The cells to recommend; several if they tie. Starts with the safest cells.
-// Each measure of `comparison.best`, in order, removes the cells that are
-// clearly worse than another remaining one. The downtime in a year, if known,
-// is applied before write availability and write outages, or else last.
-std::vector<std::size_t> BestCells(const Comparison& comparison);
-
-// The best trade-offs among the safest cells (the Pareto front). A cell beats
-// another if it is at least as good in every measure of `comparison.best`, and
-// better in one. The downtime in a year counts as a measure, if it is known.
-// Differences that are blurred or may be chance do not count. A cell is
-// left out if a returned cell beats it, or if it loses against cells that beat
-// each other in a cycle.
-std::vector<std::size_t> Front(const Comparison& comparison);
-
-// The cell that is best by one measure, and the second best.
+// Chooses among the eligible cells that have one load. Each measure of
+// `comparison.best`, in order, removes the cells that are clearly worse than
+// the best remaining one.
 struct Choice {
-  Measure measure = Measure::kLostAcks;
-  std::size_t cell = 0;
-  std::optional<std::size_t> next{};
-  Difference difference{};  // of `cell` against `next`
+  std::vector<std::size_t> cells;       // several if they tie
+  std::optional<Measure> decided_by{};  // the last measure that removed a cell
 };
-// Chooses among the safest cells. Returns one Choice for each measure of
-// `comparison.best` for which at least one of these cells has a value.
-std::vector<Choice> Choose(const Comparison& comparison);
+Choice Choose(const Comparison& comparison, Slice load);
 
 // The run that shows most clearly what is wrong with the cell. Ranks by: a
 // defect, a dead cluster, lost writes, violated guarantees, write outage.

@@ -1,20 +1,24 @@
 #include "reports/compare/text.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "reports/compare/answer.h"
+#include "reports/compare/statistics.h"
+#include "reports/compare/table.h"
 #include "reports/history/utf8.h"
 
 namespace wringer::reports {
 namespace {
 
+constexpr std::size_t kMaxLines = 24;  // below the title
+constexpr std::size_t kMaxRisks = 2;
 constexpr std::size_t kTitleColumns = 30;
-constexpr std::size_t kGap = 2;
-constexpr std::size_t kNarrowest = 9;
+constexpr std::size_t kGap = 3;
 
 // Shortens a dotted key from the front, because keys differ at their end:
 // "primary_backup.ack" for "replication.primary_backup.ack".
@@ -27,164 +31,200 @@ std::string Short(Slice title, std::size_t columns) {
   return Clip(title, columns);
 }
 
+std::size_t LinesOf(Slice text) {
+  return std::size_t(absl::c_count(text, '\n'));
+}
+
+bool IsBroken(const ComparedRun& run) {
+  return !run.defect.empty() || !run.dead.empty() ||
+         absl::c_linear_search(run.guarantees, GuaranteeState::kViolated);
+}
+
+// A table whose first column is aligned left, and whose others right.
+struct TextGrid {
+  using Line = std::vector<ComparisonEntry>;
+  std::vector<Line> head;
+  std::vector<Line> body;
+};
+
 class TextPage {
  public:
   TextPage(const Comparison& comparison, const Style& style)
-      : c_(comparison), style_(style), width_(style.Columns()) {}
+      : c_(comparison),
+        style_(style),
+        width_(style.Columns()),
+        table_(FullTable(comparison)) {}
 
-  std::string Write() {
-    AddAnswer();
-    AddTable();
+  std::string Brief() {
+    AddNotes(/*verbose=*/false);
+    const std::string notes = std::exchange(out_, "\n");
+    const std::size_t used = LinesOf(notes) + 1 + c_.axes.size();
+    const TextGrid grid = DesignsAsColumns(ShortTable(
+        table_,
+        std::min(kShortTableRows, kMaxLines - std::min(used, kMaxLines))));
+    AddGrid(Fits(grid) ? grid : WidestWithDesignsAsRows());
+    return out_ + notes;
+  }
+
+  std::string Verbose() {
+    Line("");
+    AddGrid(DesignsAsColumns(table_));
+    AddNotes(/*verbose=*/true);
     AddDifferences();
-    AddWorst();
-    AddSection("Yearly estimates", c_.years);
+    AddSection("Excluded", RefusedCells(c_));
     AddSection("What was tested", c_.tested);
     AddSection("Is the comparison fair?", FairnessOf(c_));
-    Line("\n  To export all runs, add --format json, csv or md");
     return std::move(out_);
   }
 
  private:
   void Line(Slice text) { absl::StrAppend(&out_, text, "\n"); }
-  // Prints `text` indented, and breaks it into lines between words.
-  void Paragraph(Slice text) {
-    std::string line;
-    for (const Slice word : absl::StrSplit(text, ' ')) {
-      if (!line.empty() && Utf8Columns(line) + Utf8Columns(word) + 3 > width_) {
-        Line("  " + line);
-        line.clear();
-      }
-      absl::StrAppend(&line, line.empty() ? "" : " ", word);
+  void Paragraph(Slice text, Color color = Color::kPlain, Slice indent = "") {
+    for (const std::string& line : Fold(text, width_ - indent.size())) {
+      Line(absl::StrCat(indent, style_.Paint(color, line)));
     }
-    Line("  " + line);
   }
-
   void Head(Slice text) {
     absl::StrAppend(&out_, "\n", style_.Paint(Color::kBold, text), "\n");
   }
 
-  void AddAnswer() {
-    const std::vector<Answer> answers = AnswersOf(c_);
-    // The first sentence is the advice; the others qualify it.
-    const std::string headline = Headline(c_);
-    const std::size_t end =
-        c_.loads.empty() ? headline.find(". ") : headline.npos;
-    Head(headline.substr(0, end == headline.npos ? end : end + 1));
-    if (end != headline.npos) Paragraph(headline.substr(end + 2));
-    std::size_t cell_columns = 0;
-    std::size_t value_columns = 0;
-    for (const Answer& a : answers) {
-      cell_columns = std::max(cell_columns, Utf8Columns(a.cell));
-      value_columns = std::max(value_columns, Utf8Columns(a.value));
-    }
-    std::string load;
-    for (const Answer& a : answers) {
-      if (a.load != load) Line(absl::StrCat("  With ", a.load, ":"));
-      load = a.load;
-      std::string line =
-          absl::StrCat("  ", PadRight(a.measure, kTitleColumns - 2),
-                       style_.Paint(a.clear ? Color::kBold : Color::kPlain,
-                                    PadRight(a.cell, cell_columns + kGap)),
-                       PadLeft(a.value, value_columns), "   ", a.against);
-      while (line.back() == ' ') line.pop_back();
-      Line(line);
-    }
-    if (const std::string trade_offs = TradeOffs(c_); !trade_offs.empty()) {
-      Paragraph(trade_offs);
-    }
-    for (const std::string& riskier : RiskierCells(c_)) {
-      Paragraph("Riskier: " + riskier);
-    }
-    for (const std::string& refused : RefusedCells(c_)) {
-      Paragraph("Excluded: " + refused);
-    }
-    for (const std::string& left_out : c_.left_out) {
-      Paragraph("Cannot run: " + left_out);
-    }
-  }
-
-  std::size_t ColumnsOf(const ComparedCell& cell) const {
-    std::size_t columns = kNarrowest;
-    for (const std::string& label : cell.labels) {
-      columns = std::max(columns, Utf8Columns(label));
-    }
-    for (const Measure m : MeasuresShown(c_)) {
-      const std::string text =
-          ValueText(Info(m).unit, SpreadOf(cell, m).figure);
-      columns = std::max(columns, Utf8Columns(text));
-    }
-    for (const std::size_t i : GuaranteesShown(c_)) {
-      columns = std::max(columns, Utf8Columns(GuaranteeCell(cell, i)));
-    }
-    return columns + kGap;
-  }
-
-  std::string GuaranteeCell(const ComparedCell& cell, std::size_t i) const {
-    const std::size_t broken = RunsWith(cell, i, GuaranteeState::kViolated);
-    const std::size_t open = RunsWith(cell, i, GuaranteeState::kUndecided);
-    if (broken > 0) {
-      return absl::StrCat(style_.Sign("\u2717", "x"), " violated ", broken, "/",
-                          cell.runs.size());
-    }
-    if (open > 0)
-      return absl::StrCat("? undecided ", open, "/", cell.runs.size());
-    const std::size_t held = RunsWith(cell, i, GuaranteeState::kHolds);
-    if (held == 0) return "not checked";
-    const Slice sign = style_.Sign("\u2713", "yes");
-    if (held == cell.runs.size()) return std::string(sign);
-    return absl::StrCat(sign, " ", held, "/", cell.runs.size());
-  }
-
-  // Prints as many cells side by side as fit; the others follow below.
-  void AddTable() {
-    Head(FiguresTitle(c_));
-    for (std::size_t from = 0; from < c_.cells.size();) {
-      std::size_t to = from;
-      std::size_t used = kTitleColumns;
-      while (to < c_.cells.size() &&
-             (to == from || used + ColumnsOf(c_.cells[to]) <= width_)) {
-        used += ColumnsOf(c_.cells[to++]);
+  TextGrid DesignsAsColumns(const std::vector<ComparisonRow>& rows) const {
+    TextGrid grid;
+    for (std::size_t axis = 0; axis < c_.axes.size(); ++axis) {
+      TextGrid::Line& line = grid.head.emplace_back();
+      line.push_back({.text = Short(c_.axes[axis], kTitleColumns)});
+      for (const ComparedCell& cell : c_.cells) {
+        line.push_back({.text = cell.labels[axis]});
       }
-      if (from > 0) Line("");
-      AddBlock(from, to);
+    }
+    for (const ComparisonRow& row : rows) {
+      TextGrid::Line& line = grid.body.emplace_back(row.entries);
+      line.insert(line.begin(), {.text = row.title});
+    }
+    return grid;
+  }
+
+  // Each title is folded to the width of its column.
+  TextGrid DesignsAsRows(const std::vector<ComparisonRow>& rows) const {
+    constexpr std::size_t kTitleLines = 2;
+    TextGrid grid;
+    grid.head.assign(kTitleLines, TextGrid::Line(1));
+    for (const ComparedCell& cell : c_.cells) {
+      grid.body.push_back({{.text = cell.name}});
+    }
+    for (const ComparisonRow& row : rows) {
+      std::size_t columns = 1;
+      for (const Slice word : absl::StrSplit(row.title, ' ')) {
+        columns = std::max(columns, Utf8Columns(word));
+      }
+      while (Fold(row.title, columns).size() > kTitleLines) ++columns;
+      std::vector<std::string> title = Fold(row.title, columns);
+      title.insert(title.begin(), kTitleLines - title.size(), "");
+      for (std::size_t i = 0; i < kTitleLines; ++i) {
+        grid.head[i].push_back({.text = title[i]});
+      }
+      for (std::size_t i = 0; i < c_.cells.size(); ++i) {
+        grid.body[i].push_back(row.entries[i]);
+      }
+    }
+    return grid;
+  }
+
+  TextGrid WidestWithDesignsAsRows() const {
+    for (std::size_t rows = kShortTableRows;; --rows) {
+      TextGrid grid = DesignsAsRows(ShortTable(table_, rows));
+      if (rows == 0 || Fits(grid)) return grid;
+    }
+  }
+
+  // Each width includes the gap before its column.
+  std::vector<std::size_t> WidthsOf(const TextGrid& grid) const {
+    std::vector<std::size_t> widths;
+    for (const auto* lines : {&grid.head, &grid.body}) {
+      for (const TextGrid::Line& line : *lines) {
+        widths.resize(line.size());
+        for (std::size_t i = 0; i < line.size(); ++i) {
+          widths[i] = std::max(widths[i], Utf8Columns(TextOf(line[i], style_)) +
+                                              (i == 0 ? 0 : kGap));
+        }
+      }
+    }
+    return widths;
+  }
+
+  bool Fits(const TextGrid& grid) const {
+    return absl::c_accumulate(WidthsOf(grid), std::size_t{0}) <= width_;
+  }
+
+  // Prints as many columns side by side as fit; the others follow below.
+  void AddGrid(const TextGrid& grid) {
+    const std::vector<std::size_t> widths = WidthsOf(grid);
+    for (std::size_t from = 1; from < widths.size();) {
+      std::size_t to = from;
+      std::size_t used = widths[0];
+      while (to < widths.size() &&
+             (to == from || used + widths[to] <= width_)) {
+        used += widths[to++];
+      }
+      const auto add = [&](const TextGrid::Line& entries, Color color) {
+        std::string line = PadRight(entries[0].text, widths[0]);
+        for (std::size_t i = from; i < to; ++i) {
+          const bool bad = entries[i].sign == ComparisonEntry::Sign::kFailed;
+          line += style_.Paint(bad ? Color::kBad : color,
+                               PadLeft(TextOf(entries[i], style_), widths[i]));
+        }
+        while (line.ends_with(' ')) line.pop_back();
+        Line(line);
+      };
+      if (from > 1) Line("");
+      for (const TextGrid::Line& line : grid.head) add(line, Color::kBold);
+      for (const TextGrid::Line& line : grid.body) add(line, Color::kPlain);
       from = to;
     }
-    for (const std::string& note : GuaranteeNotes(c_)) {
-      Paragraph(note);
-    }
   }
 
-  template <typename TextOf>
-  void Row(Slice title, std::size_t from, std::size_t to, Color color,
-           TextOf text_of) {
-    std::string line = PadRight(
-        absl::StrCat("  ", Short(title, kTitleColumns - 2)), kTitleColumns);
-    for (std::size_t i = from; i < to; ++i) {
-      const std::string text = text_of(c_.cells[i]);
-      const bool bad = text.rfind("\u2717", 0) == 0;
-      absl::StrAppend(&line,
-                      style_.Paint(bad ? Color::kBad : color,
-                                   PadLeft(text, ColumnsOf(c_.cells[i]))));
+  void AddNotes(bool verbose) {
+    const auto add = [&](std::vector<std::string> notes, std::size_t most,
+                         Slice before = "") {
+      if (!verbose && notes.size() > most) {
+        absl::StrAppend(&notes[most - 1], " (", notes.size() - most,
+                        " more with -v)");
+        notes.resize(most);
+      }
+      for (const std::string& note : notes) {
+        Paragraph(absl::StrCat(before, note));
+      }
+    };
+    Line("");
+    if (const std::string advice = Recommendation(c_); !advice.empty()) {
+      Paragraph(advice, Color::kBold);
     }
-    Line(line);
+    add(RiskNotes(c_), kMaxRisks);
+    for (const std::string& year : c_.years) Paragraph(year);
+    add(c_.left_out, 1, "Cannot run ");
+    for (const std::string& warning : Warnings(c_)) Paragraph(warning);
+    AddWorstRuns(verbose);
+    Paragraph(verbose ? c_.conditions
+                      : absl::StrCat(c_.conditions, " -v shows all ",
+                                     MeasuresShown(c_).size(), " metrics."),
+              Color::kDim);
   }
 
-  void AddBlock(std::size_t from, std::size_t to) {
-    for (std::size_t axis = 0; axis < c_.axes.size(); ++axis) {
-      Row(c_.axes[axis], from, to, Color::kBold,
-          [axis](const ComparedCell& cell) { return cell.labels[axis]; });
-    }
-    for (const std::size_t i : GuaranteesShown(c_)) {
-      Row(Guarantees()[i].title, from, to, Color::kPlain,
-          [this, i](const ComparedCell& cell) {
-            return GuaranteeCell(cell, i);
-          });
-    }
-    for (const Measure m : MeasuresShown(c_)) {
-      Row(Info(m).title, from, to, Color::kPlain,
-          [m](const ComparedCell& cell) {
-            return ValueText(Info(m).unit, SpreadOf(cell, m).figure);
-          });
+  // Prints the command that repeats the worst run of each cell, if that run hit
+  // a bug, did not recover, or violated a guarantee. The short output does so
+  // only for the first bug.
+  void AddWorstRuns(bool verbose) {
+    for (const ComparedCell& cell : c_.cells) {
+      const ComparedRun& run = WorstRun(cell);
+      if (verbose ? !IsBroken(run) : run.defect.empty()) continue;
+      if (run.defect.empty()) {
+        Paragraph(absl::StrCat("The worst run of ", cell.name, ":"));
+      } else {
+        Paragraph(absl::StrCat("DEFECT in ", cell.name, ": ", run.defect),
+                  Color::kBad);
+      }
+      Line(absl::StrCat("  ", cell.command, " --seed ", run.seed));
+      if (!verbose) return;
     }
   }
 
@@ -201,7 +241,7 @@ class TextPage {
         if (!d.clear()) continue;
         const MeasureInfo& info = Info(m);
         parts.push_back(absl::StrCat(
-            PadRight(info.title, 25),
+            PadRight(info.title, 27),
             PadLeft(DifferenceText(info, d.median), 9), " (",
             info.worst ? "worst run"
                        : absl::StrCat(DifferenceText(info, d.low), " .. ",
@@ -216,43 +256,28 @@ class TextPage {
     }
   }
 
-  // Prints the command that repeats the worst run of each cell, if that run hit
-  // a bug, did not recover, or violated a guarantee.
-  void AddWorst() {
-    bool first = true;
-    for (const ComparedCell& cell : c_.cells) {
-      const ComparedRun& run = WorstRun(cell);
-      const bool broken =
-          !run.defect.empty() || !run.dead.empty() ||
-          absl::c_linear_search(run.guarantees, GuaranteeState::kViolated);
-      if (!broken) continue;
-      if (first) Head("Reproduce the worst run");
-      first = false;
-      Line(absl::StrCat("  ", cell.name, run.defect.empty() ? "" : ": DEFECT, ",
-                        run.defect));
-      Line(absl::StrCat("    ", cell.command, " --seed ", run.seed));
-    }
-  }
-
   void AddSection(const std::string& head,
                   const std::vector<std::string>& paragraphs) {
     if (paragraphs.empty()) return;
     Head(head);
     for (const std::string& paragraph : paragraphs) {
-      Paragraph(paragraph);
+      Paragraph(paragraph, Color::kPlain, "  ");
     }
   }
 
   const Comparison& c_;
   const Style& style_;
   const std::size_t width_;
+  const std::vector<ComparisonRow> table_;
   std::string out_;
 };
 
 }  // namespace
 
-std::string ComparisonText(const Comparison& comparison, const Style& style) {
-  return TextPage(comparison, style).Write();
+std::string ComparisonText(const Comparison& comparison, const Style& style,
+                           bool verbose) {
+  TextPage page(comparison, style);
+  return verbose ? page.Verbose() : page.Brief();
 }
 
 }  // namespace wringer::reports

@@ -1,5 +1,4 @@
-// A comparison for a terminal: the answer first, then the table, then the
-// clear differences, and the commands that repeat the worst runs.
+// A comparison for a terminal.
 #ifndef WR_REPORTS_COMPARE_TEXT_H_
 #define WR_REPORTS_COMPARE_TEXT_H_
 
@@ -10,7 +9,11 @@
 
 namespace wringer::reports {
 
-std::string ComparisonText(const Comparison& comparison, const Style& style);
+// One short table and a few sentences. With the caller's title line, that is at
+// most 25 lines, unless there are very many designs or failed checks. `verbose`
+// prints the full table, the significant differences and what was tested.
+std::string ComparisonText(const Comparison& comparison, const Style& style,
+                           bool verbose);
 
 }  // namespace wringer::reports
 

@@ -239,7 +239,8 @@ void AddCompare(CommandLine* line) {
               "Conditions that a design must meet in every run: lost_acks==0, "
               "write_p99<5ms, linearizable");
   AddRepeated(app, "--best", &options->best,
-              "Metrics to rank by, such as write_p99,disk_written");
+              "Recommend the design that is best in this metric, such as "
+              "throughput; further metrics break ties");
   app->add_option("--a-year", options->rates,
                   "Estimate yearly downtime and data loss from failure rates: "
                   "failures=4,repair=1h,disks=1.57%,rebuild=6h");

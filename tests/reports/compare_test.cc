@@ -1,18 +1,22 @@
 // Comparisons of designs: order statistics, needs, the choice of a design, and
 // the same results in text and data.
+#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
 #include "reports/compare/answer.h"
 #include "reports/compare/comparison.h"
 #include "reports/compare/formats.h"
-#include "reports/compare/loads.h"
 #include "reports/compare/page.h"
 #include "reports/compare/statistics.h"
+#include "reports/compare/table.h"
 #include "reports/compare/text.h"
 #include "reports/compare/yearly.h"
+#include "reports/history/utf8.h"
 
 namespace wringer::reports {
 namespace {
@@ -23,7 +27,7 @@ constexpr std::int64_t kMillisecond = 1'000'000;
 ComparedCell Cell(const std::string& name, Measure measure,
                   const std::vector<std::int64_t>& values) {
   ComparedCell cell;
-  cell.name = name;
+  cell.name = cell.design = name;
   cell.values = {"\"" + name + "\""};
   cell.labels = {name};
   cell.command = "wringer run s.toml --set storage.engine=" + name;
@@ -101,309 +105,207 @@ TEST(Needs, AreReadWithUnitsAndRefusedWithAReason) {
   }
 }
 
-// "fast" and "small" each win one measure; "btree" is as slow as "small" and
-// needs more space.
-TEST(Choice, TradeOffsNameTheDesignsThatNoOtherBeats) {
-  Comparison c = TwoEngines();
-  EXPECT_EQ(TradeOffs(c), "") << "one design is the best";
-  c.best.push_back(Measure::kDiskUsed);
-  c.cells = {Cell("btree", Measure::kWriteP99, {9}),
-             Cell("fast", Measure::kWriteP99, {5}),
-             Cell("small", Measure::kWriteP99, {9})};
-  const std::int64_t space[] = {30, 20, 10};
-  for (std::size_t i = 0; i < c.cells.size(); ++i) {
-    c.cells[i].runs[0].values[std::size_t(Measure::kDiskUsed)] = space[i];
+void SetAll(Measure measure, std::int64_t value, ComparedCell* cell) {
+  for (ComparedRun& run : cell->runs) run.values[std::size_t(measure)] = value;
+}
+
+std::string BriefText(const Comparison& c) {
+  return ComparisonText(c, Style(), /*verbose=*/false);
+}
+
+std::vector<std::string> ShortTitles(const Comparison& c) {
+  std::vector<std::string> titles;
+  for (const ComparisonRow& row : ShortTable(FullTable(c))) {
+    titles.push_back(row.title);
   }
-  EXPECT_EQ(TradeOffs(c).find("Best trade-offs: fast; small."), 0u);
+  return titles;
+}
+
+TEST(Choice, NeedsSomethingToOptimize) {
+  Comparison c = TwoEngines();
+  EXPECT_EQ(Recommendation(c), "Recommended: lsm, by write_p99.");
+  c.best.clear();
+  EXPECT_EQ(Recommendation(c), "");
 }
 
 // "lsm" and "memory" are equally fast, and both are faster than "btree".
 TEST(Choice, ALaterMeasureOnlyBreaksTies) {
   Comparison c = TwoEngines();
   c.cells.push_back(c.cells[1]);
-  c.cells[2].name = "memory";
+  c.cells[2].name = c.cells[2].design = "memory";
+  EXPECT_EQ(Recommendation(c),
+            "No clear difference in write_p99 between lsm and memory.");
   c.best.push_back(Measure::kDiskUsed);
   for (std::size_t i = 0; i < c.cells.size(); ++i) {
-    for (ComparedRun& run : c.cells[i].runs) {
-      run.values[std::size_t(Measure::kDiskUsed)] =
-          std::int64_t(i + 1) * 100 * 1024 * 1024;
-    }
+    SetAll(Measure::kDiskUsed, std::int64_t(i + 1) << 20, &c.cells[i]);
   }
-  EXPECT_EQ(Headline(c),
-            "Recommended: lsm. Trade-off: disk space 200 MiB instead of 100 "
-            "MiB with btree.");
-}
-
-// Designs "a", "b", ... with these median latencies of writes, reads and scans.
-Comparison WithLatencies(const std::vector<std::vector<std::int64_t>>& cells) {
-  Comparison c;
-  c.best = {Measure::kWriteP50, Measure::kReadP50, Measure::kScanP50};
-  for (const std::vector<std::int64_t>& values : cells) {
-    c.cells.push_back(Cell(std::string(1, char('a' + c.cells.size())),
-                           c.best[0], std::vector<std::int64_t>(8)));
-    for (ComparedRun& run : c.cells.back().runs) {
-      for (std::size_t i = 0; i < values.size(); ++i) {
-        run.values[std::size_t(c.best[i])] = values[i];
-      }
-    }
-  }
-  return c;
-}
-
-TEST(Choice, EqualDesignsDoNotHideADifference) {
-  EXPECT_EQ(Headline(WithLatencies({{10, 40}, {10, 40}, {40, 10}, {40, 10}})),
-            "Recommended: a, or b. They are equally good.");
-  // "c" and "d" are better only within the error of the model.
-  EXPECT_EQ(Headline(WithLatencies({{10, 27}, {10, 27}, {90, 26}, {90, 26}})),
-            "Recommended: a, or b. They are equally good.");
-}
-
-TEST(Choice, DesignsThatBeatEachOtherInACycleLeaveAFront) {
-  EXPECT_EQ(Front(WithLatencies({{100, 108, 116},
-                                 {116, 100, 108},
-                                 {108, 116, 100},
-                                 {900, 972, 1044},
-                                 {1044, 900, 972},
-                                 {972, 1044, 900},
-                                 {2000, 2000, 2000}})),
-            (std::vector<std::size_t>{0, 1, 2}));
-}
-
-TEST(Choice, SmallDifferencesDoNotAddUpAlongAChain) {
-  const std::vector<std::size_t> ends = {0, 2};
-  EXPECT_EQ(Front(WithLatencies({{100, 90}, {108, 60}, {116, 30}})), ends);
-  EXPECT_EQ(Front(WithLatencies({{116, 30}, {108, 60}, {100, 90}})), ends);
+  EXPECT_EQ(Recommendation(c), "Recommended: lsm, by disk_used.");
 }
 
 TEST(Choice, NothingIsRecommendedWithoutEnoughToCompare) {
   Comparison c = TwoEngines();
   for (ComparedCell& cell : c.cells) cell.runs.resize(3);
-  EXPECT_EQ(Headline(c),
+  EXPECT_EQ(Recommendation(c),
             "Too few seeds to recommend a design: use --seeds 6 or more.");
   c.cells.pop_back();
-  c.left_out = {"lsm: needs a disk"};
-  EXPECT_EQ(Headline(c),
-            "Nothing to compare: only btree can run this scenario.");
+  EXPECT_EQ(Recommendation(c), "");
 }
 
 TEST(Choice, ADesignThatBreaksANeedIsNeverChosen) {
   Comparison c = TwoEngines();
-  EXPECT_EQ(Headline(c), "Recommended: lsm.");
-  EXPECT_EQ(Front(c), std::vector<std::size_t>{1});
   c.needs.emplace_back();
   ASSERT_EQ(ParseNeed("linearizable", &c.needs[0]), "");
   // One run with a violation excludes a design.
   c.cells[1].runs[3].guarantees[*FindGuarantee("linearizable")] =
       GuaranteeState::kViolated;
-  EXPECT_EQ(Headline(c),
+  EXPECT_EQ(Recommendation(c),
             "Recommended: btree. No other design meets the requirements.");
   EXPECT_EQ(RefusedCells(c),
             std::vector<std::string>{
                 "lsm: linearizability was violated in 1 of 8 runs"});
   EXPECT_EQ(WorstRun(c.cells[1]).seed, 4u);
   c.cells[0].runs[0].defect = "crashed";
-  EXPECT_EQ(Headline(c), "No design meets the requirements.");
+  EXPECT_EQ(Recommendation(c), "No design meets the requirements.");
+  EXPECT_TRUE(absl::StrContains(BriefText(c), "DEFECT in btree: crashed"));
 }
 
-// A design that may lose writes is recommended only if no other design is
-// safer, even if it lost nothing in these runs.
-TEST(Advice, ADesignThatMayLoseWritesElsewhereIsNeverTheFirstAnswer) {
+TEST(Choice, TheRiskOfTheRecommendedDesignComesFirst) {
   Comparison c = TwoEngines();
-  c.cells[1].loses = 0b110;
-  c.cells[1].risk = "may lose acknowledged writes after a power loss";
-  c.cells[0].loses = 0b010;
-  c.cells[0].risk = "may lose acknowledged writes after a lost disk";
-  EXPECT_EQ(Headline(c),
-            "Recommended: btree. The other designs are riskier. It may lose "
-            "acknowledged "
-            "writes after a lost disk. Trade-off: write, p99 13 ms instead of "
-            "8.0 ms with lsm.");
-  ASSERT_EQ(RiskierCells(c).size(), 1u);
-  EXPECT_EQ(RiskierCells(c)[0],
-            "lsm may lose acknowledged writes after a power loss. Advantages: "
-            "write, p99 8.0 ms instead of 13 ms.");
-  // Designs with the same risk are compared, and the answer says the risk.
-  c.cells[0].loses = c.cells[1].loses;
-  EXPECT_EQ(
-      Headline(c),
-      "Recommended: lsm. It may lose acknowledged writes after a power loss.");
-  EXPECT_TRUE(RiskierCells(c).empty());
+  c.cells[0].risk = "may return stale values";
+  c.cells[1].risk = "may lose acknowledged writes";
+  c.needs.emplace_back();
+  ASSERT_EQ(ParseNeed("write_p99<1s", &c.needs[0]), "");
+  EXPECT_EQ(RiskNotes(c)[0], "lsm may lose acknowledged writes.");
 }
 
-TEST(Advice, ClassesOfFaultsCountFirstAndThenRanks) {
-  const auto cell = [](std::uint32_t loses, std::vector<std::uint32_t> ranks) {
-    ComparedCell made;
-    made.loses = loses;
-    made.risk_ranks = std::move(ranks);
-    return made;
-  };
-  const ComparedCell weak = cell(0b01, {1, 1});
-  EXPECT_TRUE(IsSafer(weak, cell(0b11, {0, 0})));
-  EXPECT_TRUE(IsSafer(cell(0b01, {0, 1}), weak));
-  EXPECT_FALSE(IsSafer(cell(0b01, {0, 2}), weak));
-  EXPECT_FALSE(IsSafer(weak, weak));
-}
-
-TEST(Advice, ADeadClusterIsOutWhateverItsReason) {
+TEST(Choice, ADeadClusterIsOutWhateverItsReason) {
   Comparison c = TwoEngines();
   c.cells[1].runs[2].dead = "n2 and n3 lost their disks";
-  EXPECT_EQ(Headline(c),
+  EXPECT_EQ(Recommendation(c),
             "Recommended: btree. No other design meets the requirements.");
   EXPECT_EQ(RefusedCells(c)[0],
             "lsm: did not recover in 1 of 8 runs (n2 and n3 lost their "
             "disks)");
+  EXPECT_EQ(ShortTitles(c)[0], "recovery");
   EXPECT_EQ(WorstRun(c.cells[1]).seed, 3u);
 }
 
-TEST(Advice, OfOutagesTheWorstRunCounts) {
+TEST(Choice, OfOutagesTheWorstRunCounts) {
   Comparison c = TwoEngines();
   const std::int64_t stops = 300 * kMillisecond;
   c.best = {Measure::kWriteOutage};
   c.cells = {Cell("calm", Measure::kWriteOutage, std::vector<std::int64_t>(8)),
              Cell("stops", Measure::kWriteOutage,
                   {0, stops, stops, 0, stops, 0, 0, stops})};
-  EXPECT_EQ(Headline(c), "Recommended: calm.");
-  EXPECT_EQ(AnswersOf(c)[0].against, "300 ms less than stops (worst run)");
+  EXPECT_EQ(Recommendation(c), "Recommended: calm, by write_outage.");
   // A few milliseconds are a slow operation and no outage.
   for (ComparedRun& run : c.cells[1].runs) {
     run.values[std::size_t(Measure::kWriteOutage)] /= 10;
   }
-  EXPECT_EQ(AnswersOf(c)[0].against, "as good as stops");
+  EXPECT_TRUE(absl::StartsWith(Recommendation(c), "No clear difference"));
 }
 
-TEST(Advice, OneBadRunMayBeChance) {
+TEST(Choice, OneBadRunMayBeChance) {
   Comparison c = TwoEngines();
   c.best = {Measure::kCanWrite};
   std::vector<std::int64_t> shares(6, 960'000);
   c.cells = {Cell("four", Measure::kCanWrite, shares)};
   shares[2] = 900'000;
   c.cells.push_back(Cell("three", Measure::kCanWrite, shares));
-  EXPECT_EQ(Headline(c), "No clear difference between the best designs.");
-  // If a later measure decides, the answer warns of that run.
-  c.best.push_back(Measure::kSyncs);
-  for (std::size_t i = 0; i < shares.size(); ++i) {
-    c.cells[0].runs[i].values[std::size_t(Measure::kSyncs)] = 4'000;
-    c.cells[1].runs[i].values[std::size_t(Measure::kSyncs)] = 3'000;
-  }
-  EXPECT_TRUE(
-      absl::StartsWith(Headline(c), "Recommended: three. More --seeds may"));
+  EXPECT_TRUE(absl::StartsWith(Recommendation(c), "No clear difference"));
 }
 
-// Five nodes eliminate three, and four are between them.
-TEST(Advice, ADesignDoesNotWinBecauseItsRivalWasEliminated) {
-  Comparison c = TwoEngines();
-  c.best = {Measure::kCanWrite, Measure::kSyncs};
-  constexpr std::int64_t kLow = 850'000;
-  constexpr std::int64_t kHigh = 950'000;
-  c.cells = {
-      Cell("three", Measure::kCanWrite, {kLow, kLow, kLow, kLow, kLow, kHigh}),
-      Cell("four", Measure::kCanWrite,
-           {kLow, kHigh, kHigh, kHigh, kHigh, kHigh}),
-      Cell("five", Measure::kCanWrite, std::vector<std::int64_t>(6, kHigh))};
-  std::int64_t syncs = 3'000;
-  for (ComparedCell& cell : c.cells) {
-    for (ComparedRun& run : cell.runs) {
-      run.values[std::size_t(Measure::kSyncs)] = syncs;
-    }
-    syncs += 1'000;
-  }
-  EXPECT_TRUE(absl::StartsWith(Headline(c), "Recommended: five."))
-      << Headline(c);
-}
-
-TEST(Advice, NamesALowAvailabilityThatWasNotAskedFor) {
-  Comparison c = TwoEngines();
-  for (std::size_t i = 0; i < c.cells[0].runs.size(); ++i) {
-    c.cells[0].runs[i].values[std::size_t(Measure::kCanWrite)] = 1'000'000;
-    c.cells[1].runs[i].values[std::size_t(Measure::kCanWrite)] = 450'000;
-  }
-  EXPECT_EQ(Headline(c),
-            "Recommended: lsm. Its write availability is only 45 %, compared "
-            "to 100 % "
-            "with btree.");
-}
-
-TEST(Advice, AgreesWithTheYearlyDowntime) {
-  Comparison c = TwoEngines();
-  c.best = {Measure::kCanWrite, Measure::kWriteP99};
-  c.cells[0].year = Year{.outage_seconds = 4};
-  c.cells[1].year = Year{.outage_seconds = 22};
-  EXPECT_EQ(Recommendation(c).only, "btree");
-  c.cells[1].year->outage_seconds = 5;
-  EXPECT_EQ(Recommendation(c).only, "lsm");
-}
-
-TEST(Advice, ATimeoutIsNotRecommendedWithoutPauses) {
-  Comparison c = TwoEngines();
-  c.untested_timeout = "replication.raft.election";
-  EXPECT_TRUE(absl::StartsWith(Headline(c), "No recommendation for "));
-  EXPECT_TRUE(absl::EndsWith(Headline(c), "Best without pauses: lsm."));
-}
-
-TEST(Advice, WhatTheModelCannotTellIsNoDifference) {
+TEST(Choice, WhatTheModelCannotTellIsNoDifference) {
   Comparison c = TwoEngines();
   c.best = {Measure::kThroughput};
-  c.cells = {
-      Cell("btree", Measure::kThroughput, std::vector<std::int64_t>(8, 1'022)),
-      Cell("lsm", Measure::kThroughput, std::vector<std::int64_t>(8, 1'000))};
-  EXPECT_EQ(AnswersOf(c)[0].against, "as good as lsm");
-  EXPECT_EQ(Headline(c), "No clear difference between the best designs.");
+  SetAll(Measure::kThroughput, 1'022, &c.cells[0]);
+  SetAll(Measure::kThroughput, 1'000, &c.cells[1]);
+  EXPECT_TRUE(absl::StartsWith(Recommendation(c), "No clear difference"));
 }
 
-TEST(Advice, ALoadIsNoDesignToTake) {
+TEST(Choice, IsMadeForEachLoad) {
   Comparison c = TwoEngines();
-  c.axes = {"workload.clients"};
-  c.loads = {0};
-  c.cells[0].load = "clients 10";
-  c.cells[1].load = "clients 20";
-  EXPECT_EQ(Headline(c),
-            "This compares loads, not designs. write, p99: 13 ms with clients "
-            "10, 8.0 ms with clients 20.");
-  EXPECT_EQ(AnswersOf(c)[0].cell, "falls");
-  c.cells[1].runs = c.cells[0].runs;
-  for (ComparedRun& run : c.cells[1].runs) {
-    ++run.values[std::size_t(Measure::kWriteP99)];
-  }
-  EXPECT_EQ(AnswersOf(c)[0].cell, "is equal") << "both print as 13 ms";
-  // Two designs under two loads: the answer is a design for each load.
-  Comparison both = TwoEngines();
-  both.loads = {1};
-  both.cells.insert(both.cells.end(), {both.cells[0], both.cells[1]});
+  c.cells.insert(c.cells.end(), {c.cells[0], c.cells[1]});
   for (std::size_t i = 0; i < 4; ++i) {
-    both.cells[i].design = i % 2 == 0 ? "btree" : "lsm";
-    both.cells[i].load = i < 2 ? "clients 10" : "clients 20";
+    c.cells[i].load = i < 2 ? "clients 10" : "clients 20";
   }
-  EXPECT_EQ(Headline(both), "Recommended with every load: lsm.");
-  std::swap(both.cells[2].runs, both.cells[3].runs);
-  EXPECT_EQ(
-      Headline(both),
-      "Recommended with clients 10: lsm. Recommended with clients 20: btree.");
+  EXPECT_EQ(Recommendation(c), "Recommended: lsm, by write_p99.");
+  std::swap(c.cells[2].runs, c.cells[3].runs);
+  EXPECT_EQ(Recommendation(c),
+            "Recommended with clients 10: lsm, by write_p99. Recommended with "
+            "clients 20: btree, by write_p99.");
+  for (ComparedCell& cell : c.cells) cell.design = "";
+  EXPECT_EQ(Recommendation(c), "") << "a load is no design to take";
 }
 
-TEST(Advice, TheKneeIsBeforeTheLoadThatMultipliesTheLatency) {
-  Curve curve{.design = "", .measure = Measure::kWriteP50, .figures = {}};
-  curve.figures = {1'000, 1'200, 2'900, 9'500, 40'000};
-  EXPECT_EQ(KneeOf(curve), std::size_t{2});
-  curve.figures = {1'000, 2'900, 8'000};
-  EXPECT_EQ(KneeOf(curve), std::nullopt);
-  // An outage is the worst time of a run. Such measures have no knee.
-  curve.measure = Measure::kWriteOutage;
-  curve.figures = {1'000, 9'000};
-  EXPECT_EQ(KneeOf(curve), std::nullopt);
+TEST(Bottleneck, IsInTheFirstLayerThatIsSaturated) {
+  ComparedCell cell = TwoEngines().cells[0];
+  SetAll(Measure::kCpuBusy, 790'000, &cell);
+  EXPECT_EQ(BottleneckOf(cell), std::nullopt);
+  SetAll(Measure::kSyncsBusy, 1'000'000, &cell);
+  EXPECT_EQ(BottleneckOf(cell), Measure::kSyncsBusy);
+  SetAll(Measure::kEngineWritesBusy, 950'000, &cell);
+  EXPECT_EQ(BottleneckOf(cell), Measure::kEngineWritesBusy);
+  SetAll(Measure::kCpuBusy, 850'000, &cell);
+  SetAll(Measure::kNetworkBusy, 900'000, &cell);
+  EXPECT_EQ(BottleneckOf(cell), Measure::kNetworkBusy);
 }
 
-TEST(Advice, SaysWhenALimitOfTheClientsDecides) {
+TEST(Table, BeginsWithLossesAndLeavesOutWhatIsEqual) {
   Comparison c = TwoEngines();
-  c.cells[0].runs[0].client_decides = true;
-  EXPECT_TRUE(absl::StrContains(FairnessOf(c)[0], "btree (1 of 8)"));
-  // Equal outages then say nothing about the designs.
-  c.best = {Measure::kWriteOutage};
-  const std::vector<std::int64_t> second(8, 1'000 * kMillisecond);
-  c.cells = {Cell("fast", Measure::kWriteOutage, second),
-             Cell("slow", Measure::kWriteOutage, second)};
-  EXPECT_EQ(Headline(c), "No clear difference between the best designs.");
-  c.cells[1].runs[0].client_decides = true;
-  EXPECT_TRUE(absl::StrContains(Headline(c), "the client timeout may hide"));
+  c.best.clear();
+  for (const std::int64_t i : {0, 1}) {
+    ComparedCell* const cell = &c.cells[std::size_t(i)];
+    SetAll(Measure::kLostAcks, i, cell);
+    SetAll(Measure::kThroughput, 1'000, cell);
+    SetAll(Measure::kMessages, 4'000, cell);
+    SetAll(Measure::kSyncs, 1'000 + 2'000 * i, cell);
+  }
+  c.cells[1].runs[0].guarantees[*FindGuarantee("linearizable")] =
+      GuaranteeState::kViolated;
+  EXPECT_EQ(ShortTitles(c),
+            (std::vector<std::string>{"lost writes (worst)", "linearizability",
+                                      "throughput", "write, p99",
+                                      "syncs per write"}));
+}
+
+TEST(Table, HasNoReadAvailabilityIfOneRunTriedNoReads) {
+  Comparison c = TwoEngines();
+  SetAll(Measure::kCanRead, 1'000'000, &c.cells[0]);
+  c.cells[0].runs[5].reads_blocked = true;
+  EXPECT_EQ(SpreadOf(c.cells[0], Measure::kCanRead).figure, kNoValue);
+}
+
+// Every measure has arbitrary values, and some designs fail some checks.
+TEST(Table, FitsTheScreenAndHidesNoFailure) {
+  std::uint64_t state = 1;
+  const auto below = [&state](std::uint64_t limit) {
+    state = state * 6'364'136'223'846'793'005u + 1'442'695'040'888'963'407u;
+    return (state >> 33) % limit;
+  };
+  for (int round = 0; round < 200; ++round) {
+    Comparison c = TwoEngines();
+    c.conditions = "Faults: crash. Server tuning, library clients.";
+    c.cells.clear();
+    for (std::uint64_t left = 1 + below(12); left > 0; --left) {
+      ComparedCell cell =
+          Cell(absl::StrCat("design-", left), c.best[0], {1, 1});
+      for (std::size_t i = 0; i < kMeasureCount; ++i) {
+        SetAll(Measure(i), std::int64_t(below(1'000'000)), &cell);
+      }
+      cell.risk = absl::StrCat("may lose something of kind ", below(4));
+      c.cells.push_back(cell);
+    }
+    const std::size_t broken = 1 + below(kGuaranteeCount - 1);
+    c.cells[below(c.cells.size())].runs[1].guarantees[broken] =
+        GuaranteeState::kViolated;
+    const std::string text = BriefText(c);
+    EXPECT_LE(std::ranges::count(text, '\n'), 24) << text;
+    EXPECT_TRUE(absl::StrContains(text, "\u2717 1 of 2")) << text;
+    for (const Slice line : absl::StrSplit(text, '\n')) {
+      EXPECT_LE(Utf8Columns(line), 100u) << text;
+    }
+  }
 }
 
 TEST(Yearly, AddsFailoversAndNodesThatAreDownTogether) {
@@ -455,10 +357,8 @@ TEST(Guarantees, OneThatNoRunTestedIsNeverSaidToHold) {
   Comparison c = TwoEngines();
   for (ComparedCell& cell : c.cells) Judge({GuaranteeState::kUntested}, &cell);
   const std::string note = "Not checked in any run: linearizability.";
-  const std::string text =
-      ComparisonText(c, {.color = false, .ascii = false, .width = 100});
+  const std::string text = ComparisonText(c, Style(), /*verbose=*/true);
   EXPECT_TRUE(absl::StrContains(text, note)) << text;
-  EXPECT_TRUE(absl::StrContains(ComparisonMarkdown(c), note));
   EXPECT_TRUE(absl::StrContains(ComparisonPage(c), note));
   EXPECT_TRUE(absl::StrContains(ComparisonJson(c), note));
   EXPECT_TRUE(
@@ -467,7 +367,7 @@ TEST(Guarantees, OneThatNoRunTestedIsNeverSaidToHold) {
   // A condition that was never tested is not fulfilled.
   c.needs.emplace_back();
   ASSERT_EQ(ParseNeed("linearizable", &c.needs[0]), "");
-  EXPECT_EQ(Headline(c), "No design meets the requirements.");
+  EXPECT_EQ(Recommendation(c), "No design meets the requirements.");
   EXPECT_EQ(RefusedCells(c)[0],
             "btree: linearizable was not tested in any run");
 }
@@ -475,36 +375,28 @@ TEST(Guarantees, OneThatNoRunTestedIsNeverSaidToHold) {
 TEST(Guarantees, SayHowManyRunsTestedThem) {
   Comparison c = TwoEngines();
   Judge({GuaranteeState::kUntested, GuaranteeState::kHolds}, &c.cells[0]);
-  EXPECT_TRUE(GuaranteesShown(c).empty());
-  EXPECT_EQ(GuaranteeNotes(c)[1],
-            "Held in the runs that tested it: linearizability (12 of 16).");
-  EXPECT_EQ(GuaranteeText(c.cells[0], *FindGuarantee("linearizable")),
-            "holds in 4 of 8");
-  // The designs differ, so the table shows it.
+  const auto markdown = [&c] {
+    return ComparisonMarkdown(c, /*verbose=*/true);
+  };
+  EXPECT_TRUE(absl::StrContains(
+      markdown(), "| linearizability | \u2713 4 of 8 | \u2713 |"));
   Judge({GuaranteeState::kUntested}, &c.cells[0]);
-  EXPECT_EQ(GuaranteesShown(c).size(), 1u);
-  EXPECT_TRUE(absl::StrContains(ComparisonMarkdown(c),
-                                "| linearizability | not checked | holds |"));
+  EXPECT_TRUE(absl::StrContains(markdown(),
+                                "| linearizability | not checked | \u2713 |"));
 }
 
-TEST(Outputs, SayTheAnswerAndFitTheTerminal) {
+TEST(Outputs, ShowTheSameFigures) {
   const Comparison c = TwoEngines();
-  const std::string text =
-      ComparisonText(c, {.color = false, .ascii = false, .width = 100});
-  EXPECT_TRUE(absl::StrContains(text, "Recommended: lsm."));
-  EXPECT_TRUE(absl::StrContains(text, "8.0 ms"));
-  for (std::size_t from = 0; from < text.size();) {
-    const std::size_t end = text.find('\n', from);
-    EXPECT_LE(end - from, 110u) << text.substr(from, end - from);
-    from = end + 1;
-  }
-  EXPECT_TRUE(absl::StrContains(ComparisonMarkdown(c), "| write, p99 |"));
+  EXPECT_TRUE(absl::StrContains(BriefText(c), "Recommended: lsm"));
+  EXPECT_TRUE(absl::StrContains(BriefText(c), "8.0 ms"));
+  EXPECT_TRUE(absl::StrContains(ComparisonMarkdown(c, /*verbose=*/false),
+                                "| write, p99 | 13 ms | 8.0 ms |"));
   EXPECT_TRUE(absl::StrContains(ComparisonCsv(c), "\nlsm,1,"));
 }
 
 TEST(Outputs, TextOfUsersIsNeverCodeInThePage) {
   const std::string page = ComparisonPage(TwoEngines());
-  EXPECT_TRUE(absl::StrContains(page, "<h1>Recommended: lsm.</h1>"));
+  EXPECT_TRUE(absl::StrContains(page, "<h1>B-tree or &lt;LSM&gt;?</h1>"));
   EXPECT_FALSE(absl::StrContains(page, "<LSM>"));
   EXPECT_FALSE(absl::StrContains(page, "<!--wringer:"));
 }

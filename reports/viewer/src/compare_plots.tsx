@@ -1,113 +1,162 @@
-// The plots of a comparison: two measures of all designs against each other, and
-// the differences for each seed.
-import type { FunctionComponent } from 'preact';
+// The plots of a comparison: curves over a numeric axis, throughput over the time
+// of a run, and the utilization of each resource.
 import { useState } from 'preact/hooks';
-import {
-  cost, difference, differenceText, front, spread, valueText, type Comparison, type Design, type Measure,
-} from './compare_data';
+import { valueText, type Comparison, type Design, type Measure, type Timeline } from './compare_data';
 
-const width = 560;
-const height = 320;
-const left = 76;
-const bottom = 34;
+const colors = 7;  // --node-1 to --node-7 in tokens.css
+const color = (i: number) => `var(--node-${i % colors + 1})`;
+const dashes = (i: number) => ['', '6 3', '2 3'][Math.floor(i / colors) % 3];
 
-// Maps values to positions on an axis, with some space at both ends.
-function axis(designs: Design[], measure: Measure, from: number, to: number) {
-  const spreads = designs.map((d) => spread(d, measure)).filter((s) => s !== null);
-  const low = Math.min(...spreads.map((s) => s.quarter));
-  const high = Math.max(...spreads.map((s) => s.threeQuarters));
-  const room = (high - low || Math.abs(high) || 1) * 0.1;
-  const start = low >= 0 ? Math.max(0, low - room) : low - room;
-  const end = high + room;
-  const place = (value: number) => from + (to - from) * (value - start) / (end - start);
-  const ticks = [0.05, 0.35, 0.65, 0.95].map((part) => Math.round(start + part * (end - start)));
-  return { place, ticks };
+// Round values from 0 to at least `high`.
+function ticksTo(high: number): number[] {
+  const rough = Math.max(high, 4) / 4;
+  const power = 10 ** Math.floor(Math.log10(rough));
+  const step = [1, 2, 5, 10].map((n) => n * power).find((n) => n >= rough)!;
+  return Array.from({ length: Math.max(1, Math.ceil(high / step)) + 1 }, (_, i) => i * step);
 }
 
-export function Scatter({ doc, good, by, Choice }: {
-  doc: Comparison; good: Design[]; by: Measure;
-  Choice: FunctionComponent<{ name: string; measures: Measure[]; chosen: Measure; choose: (m: Measure) => void }>;
-}) {
-  const others = doc.measures.filter((m) => m !== by && doc.cells.every((c) => spread(c, m)));
-  const usual = ['disk_written', 'messages', 'write_p99'].map((id) => others.find((m) => m.id === id))
-    .find((m) => m && new Set(doc.cells.map((c) => cost(c, m))).size > 1);
-  const [picked, pick] = useState<Measure | null>(null);
-  const across = picked && picked !== by ? picked : usual ?? others[0];
-  const shown = doc.cells.filter((c) => spread(c, by));
-  if (!across || shown.length === 0) return <section />;
-  const x = axis(shown, across, left, width - 16);
-  const y = axis(shown, by, height - bottom, 12);
-  const best = front(good.filter((c) => spread(c, by)), across, by)
-    .map((c) => [x.place(spread(c, across)!.figure), y.place(spread(c, by)!.figure)])
-    .sort((a, b) => a[0] - b[0]);
-  // If two names would overlap, one of them goes below its point.
-  const at = (c: Design) => [x.place(spread(c, across)!.figure), y.place(spread(c, by)!.figure)];
-  const labelled: { design: Design; below: boolean }[] = [];
-  for (const design of [...shown].sort((a, b) => at(a)[0] - at(b)[0])) {
+// Maps values to [0, 1]. Positive values that span more than a factor of 20 get a
+// logarithmic scale, because a linear one would hide all but the largest.
+function scaleOf(values: number[], fromZero: boolean) {
+  const [low, high] = [Math.min(...values), Math.max(...values)];
+  const log = low > 0 && high > 20 * low;
+  let ticks = [low, high];
+  if (fromZero && log) {
+    const first = Math.floor(Math.log10(low));
+    ticks = Array.from({ length: Math.ceil(Math.log10(high)) - first + 1 }, (_, i) => 10 ** (first + i));
+  } else if (fromZero) {
+    ticks = ticksTo(high);
+  }
+  const f = log ? Math.log : (value: number) => value;
+  return { log, ticks, place: (value: number) => (f(value) - f(ticks[0])) / (f(ticks.at(-1)!) - f(ticks[0]) || 1) };
+}
+
+function Curve({ doc, lines, first }: { doc: Comparison; lines: Design[][]; first: Measure }) {
+  const [measure, choose] = useState(first);
+  const [width, height, left, right, top, bottom] = [560, 230, 76, 48, 10, 40];
+  const known = (cell: Design) => cell.figures[measure.id] !== null;
+  const xs = scaleOf(doc.cells.map((c) => c.position), false);
+  const ys = scaleOf(doc.cells.filter(known).map((c) => c.figures[measure.id]!), true);
+  const x = (cell: Design) => left + 12 + (width - left - right - 12) * xs.place(cell.position);
+  const y = (value: number) => height - bottom - (height - bottom - top) * ys.place(value);
+  const label = (cell: Design) => cell.labels[doc.curve_axis!];
+  const labelled: Design[] = [];
+  for (const cell of [...doc.cells].sort((a, b) => a.position - b.position)) {
     const before = labelled.at(-1);
-    const near = before && at(design)[0] - at(before.design)[0] < 8 * before.design.name.length + 12 &&
-      Math.abs(at(design)[1] - at(before.design)[1]) < 14;
-    labelled.push({ design, below: !!near && !before.below });
+    if (!before || x(cell) - x(before) > 3.4 * (label(cell).length + label(before).length) + 4) labelled.push(cell);
   }
   return (
-    <section>
-      <h2>Trade-off between two metrics</h2>
-      <p class="note">Y axis: {by.title}. X axis: <Choice name="X axis metric" measures={others} chosen={across} choose={pick} /></p>
-      <svg class="scatter" viewBox={`0 0 ${width} ${height}`} role="img"
-        aria-label={`${by.title} and ${across.title} of each design; the table has the same numbers.`}>
-        {y.ticks.map((t) => <><path class="grid" d={`M${left} ${y.place(t)}H${width - 16}`} />
-          <text x={left - 6} y={y.place(t) + 4} text-anchor="end">{valueText(by.unit, t)}</text></>)}
-        {x.ticks.map((t) => <text x={x.place(t)} y={height - 14} text-anchor="middle">{valueText(across.unit, t)}</text>)}
-        <path class="front" d={best.map(([a, b], i) => `${i ? 'L' : 'M'}${a} ${b}`).join('')} />
-        {labelled.map(({ design, below }) => {
-          const a = spread(design, across)!;
-          const b = spread(design, by)!;
-          const [cx, cy] = [x.place(a.figure), y.place(b.figure)];
-          const ok = good.includes(design);
-          const end = cx > width * 0.7;
-          return (
-            <g class={ok ? '' : 'bad'}>
-              <path d={`M${x.place(a.quarter)} ${cy}H${x.place(a.threeQuarters)}M${cx} ${y.place(b.quarter)}V${y.place(b.threeQuarters)}`} />
-              {ok ? <circle cx={cx} cy={cy} r="4.5" /> : <path class="cross" d={`M${cx - 4} ${cy - 4}l8 8m0-8l-8 8`} />}
-              <text x={cx + (end ? -9 : 9)} y={below ? cy + 15 : cy - 6} text-anchor={end ? 'end' : 'start'}>{design.name}</text>
-            </g>
-          );
-        })}
+    <figure>
+      <select aria-label="Metric" value={measure.id}
+        onChange={(event) => choose(doc.measures.find((m) => m.id === event.currentTarget.value)!)}>
+        {doc.measures.map((m) => <option value={m.id}>{m.title}</option>)}
+      </select>
+      {ys.log && <span class="note"> logarithmic</span>}
+      <svg class="plot" viewBox={`0 0 ${width} ${height}`} role="img"
+        aria-label={`${measure.title} by ${doc.axes[doc.curve_axis!]}; the table has the same numbers.`}>
+        {ys.ticks.map((t) => <><path class="grid" d={`M${left} ${y(t)}H${width - right + 12}`} />
+          <text x={left - 6} y={y(t) + 4} text-anchor="end">{valueText(measure.unit, t)}</text></>)}
+        {labelled.map((c) => <text x={x(c)} y={height - 22} text-anchor="middle">{label(c)}</text>)}
+        <text x={(left + width - right) / 2} y={height - 5} text-anchor="middle">
+          {doc.axes[doc.curve_axis!]}{xs.log && ' (logarithmic)'}</text>
+        {lines.map((line, i) => (
+          <g style={{ color: color(i) }}>
+            <polyline stroke-dasharray={dashes(i)}
+              points={line.filter(known).map((c) => `${x(c)},${y(c.figures[measure.id]!)}`).join(' ')} />
+            {line.filter(known).map((c) => (
+              <circle cx={x(c)} cy={y(c.figures[measure.id]!)} r="3.5">
+                <title>{c.name}: {valueText(measure.unit, c.figures[measure.id]!)}</title></circle>))}
+          </g>))}
       </svg>
-      <p class="note">● meets the requirements, ✗ does not. The dashed line is the Pareto front.
-        {by.more ? ' Higher' : ' Lower'} and further {across.more ? 'right' : 'left'} is better. Thin lines show the interquartile range.</p>
+    </figure>
+  );
+}
+
+export function Curves({ doc }: { doc: Comparison }) {
+  const names = [...new Set(doc.cells.map((c) => c.curve))];
+  const lines = names.map((name) => doc.cells.filter((c) => c.curve === name).sort((a, b) => a.position - b.position));
+  const varies = (id: string) => id && new Set(doc.cells.map((c) => c.figures[id])).size > 1;
+  const ids = [...new Set([...doc.best, ...doc.rows.filter((row) => row.short).map((row) => row.measure)])];
+  const measures = ids.filter(varies).slice(0, 4).map((id) => doc.measures.find((m) => m.id === id)!);
+  if (measures.length === 0) return null;
+  return (
+    <section class="curves">
+      <h2>By {doc.axes[doc.curve_axis!]}</h2>
+      {names.length > 1 && <p class="legend">{names.map((name, i) => (
+        <span><svg viewBox="0 0 24 12" aria-hidden="true">
+          <path d="M0 6H24" stroke={color(i)} stroke-width="2.5" stroke-dasharray={dashes(i)} /></svg>{name}</span>))}</p>}
+      <div class="two">{measures.map((m) => <Curve doc={doc} lines={lines} first={m} />)}</div>
     </section>
   );
 }
 
-export function Differences({ doc, columns }: { doc: Comparison; columns: Measure[] }) {
-  const [base, choose] = useState(doc.cells[doc.baseline]);
+// One strip for each design. All have the same scales.
+export function Timelines({ doc }: { doc: Comparison }) {
+  const [seed, choose] = useState(0);
+  const runs = doc.cells.map((c) => c.timelines[seed]);
+  const totals = (run: Timeline) => run.writes.map((writes, i) => writes + run.reads[i]);
+  const top = Math.max(1, ...runs.flatMap(totals));
+  const end = Math.max(1, ...runs.map((run) => run.period_ns * run.writes.length));
+  const [width, height] = [1000, 60];
+  const x = (ns: number) => width * ns / end;
+  const area = (run: Timeline, rates: number[]) =>
+    `M0 ${height}${rates.map((rate, i) => `V${height * (1 - rate / top)}H${x((i + 1) * run.period_ns)}`).join('')}V${height}Z`;
+  const share = (ns: number) => `${100 * ns / end}%`;
+  // The targets and times of a fault may differ between the designs.
+  const labels = (run?: Timeline) => JSON.stringify(run?.faults.map((f) => [f.text, Math.round(x(f.from_ns) / 10)]));
+  const maxLabels = 8;
+  return (
+    <section class="timelines">
+      <h2>Throughput over time</h2>
+      <p class="legend">
+        {doc.seeds.length > 1 && <select aria-label="Seed" value={seed} onChange={(event) => choose(Number(event.currentTarget.value))}>
+          {doc.cells[0].timelines.map((_, i) => <option value={i}>seed {doc.seeds[i]}</option>)}</select>}
+        {['writes', 'reads', 'fault'].map((kind) => (
+          <span><svg viewBox="0 0 24 12" aria-hidden="true"><rect class={kind} width="24" height="12" /></svg>{kind}</span>))}
+        <span>Each strip shows 0 to {valueText('per-second', top)}.</span>
+      </p>
+      {runs.map((run, i) => (
+        <>
+          {labels(run) !== labels(runs[i - 1]) && <div class="strip"><span /><div class="faults">{run.faults.slice(0, maxLabels).map((f) => (
+            <p style={f.from_ns > end / 2 ? { marginRight: share(end - f.from_ns), textAlign: 'right' } : { marginLeft: share(f.from_ns) }}
+              class={f.from_ns > end / 2 ? 'before' : ''}>{f.text}</p>))}</div></div>}
+          <div class="strip">
+            <span>{doc.cells[i].name}</span>
+            <svg viewBox={`0 0 ${width} ${height}`} preserveAspectRatio="none" role="img"
+              aria-label={`Successful operations per second of ${doc.cells[i].name}`}>
+              <path class="reads" d={area(run, totals(run))} /><path class="writes" d={area(run, run.writes)} />
+              {run.faults.map((f) => (
+                <rect class="fault" x={x(f.from_ns)} width={Math.max(2, x(f.to_ns - f.from_ns))} height={height}>
+                  <title>{f.text}</title></rect>))}
+            </svg>
+          </div>
+        </>))}
+      <div class="strip"><span /><div class="times">{[0, 1, 2, 3, 4].map((i) => <span>{valueText('ns', end * i / 4)}</span>)}</div></div>
+    </section>
+  );
+}
+
+export function Utilization({ doc }: { doc: Comparison }) {
+  const resources = doc.measures.filter((m) => m.id.endsWith('_busy'));
+  if (resources.length === 0) return null;
   return (
     <section>
-      <h2>Differences, paired by seed</h2>
-      <p class="note">Baseline: <select aria-label="Baseline" value={base.name}
-        onChange={(event) => choose(doc.cells.find((c) => c.name === event.currentTarget.value)!)}>
-        {doc.cells.map((c) => <option>{c.name}</option>)}</select></p>
-      <div class="scroll" tabIndex={0} role="region" aria-label="Differences">
-        <table>
-          <thead><tr><th scope="col">Design</th>{columns.map((m) => <th scope="col">{m.title}</th>)}</tr></thead>
-          <tbody>{doc.cells.filter((c) => c !== base).map((design) => (
-            <tr><th scope="row">{design.name}</th>{columns.map((measure) => {
-              const d = difference(doc, design, base, measure);
-              if (!d) return <td>–</td>;
-              const better = d.median > 0 === measure.more;
-              return (
-                <td class={d.clear ? better ? 'better' : 'worse' : 't'}>
-                  {d.clear ? better ? '● ' : '■ ' : '○ '}{differenceText(measure, d.median)}
-                  {d.clear && <small>{differenceText(measure, d.low)} to {differenceText(measure, d.high)}</small>}
-                </td>
-              );
+      <h2>Utilization of the busiest node</h2>
+      <div class="scroll" tabIndex={0} role="region" aria-label="Utilization">
+        <table class="busy">
+          <thead><tr><td />{resources.map((m) => <th scope="col" title={m.about}>{m.title.replace(' busy', '')}</th>)}</tr></thead>
+          <tbody>{doc.cells.map((cell) => (
+            <tr><th scope="row">{cell.name}</th>{resources.map(({ id }) => {
+              const busy = cell.figures[id];
+              return busy === null ? <td>–</td> : (
+                <td class={id === cell.bottleneck ? 'limit' : ''}>
+                  {Math.floor(busy / 10_000)} %{id === cell.bottleneck && ', bottleneck'}
+                  <span class="bar"><span style={{ width: `${busy / 10_000}%` }} /></span>
+                </td>);
             })}</tr>))}
           </tbody>
         </table>
       </div>
-      <p class="note">Median of the differences between runs with the same seed, with its 95 % confidence interval. For data loss and outages, the worst runs are compared.
-        ● better, ■ worse, ○ no clear difference. The interval reflects variation between seeds; there is no measurement noise.</p>
     </section>
   );
 }

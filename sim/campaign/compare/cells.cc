@@ -1,13 +1,18 @@
 #include "sim/campaign/compare/cells.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
+#include "engine/settings/units.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/roles.h"
 #include "sim/triage/files.h"
@@ -131,6 +136,7 @@ class MatrixMaker {
 
   DesignMatrix Make() {
     Vary({});
+    KeepSharedWarnings();
     return std::move(matrix_);
   }
 
@@ -163,26 +169,36 @@ class MatrixMaker {
           NameOfCell(matrix_.axes, cell.labels), ": ", FirstError(read)));
       return;
     }
-    for (const settings::Diagnostic& warning : read.diagnostics) Keep(warning);
+    absl::c_move(read.diagnostics, std::back_inserter(warnings_));
     cell.scenario = *std::move(read.scenario);
     matrix_.cells.push_back(std::move(cell));
   }
 
-  // Keeps a warning if it is new and about the value of an axis.
-  void Keep(const settings::Diagnostic& warning) {
-    const std::string& line = warning.source_line;
-    const bool known = absl::c_any_of(matrix_.warnings, [&](const auto& other) {
-      return other.message == warning.message;
-    });
-    if (!known &&
-        absl::c_linear_search(matrix_.axes, line.substr(0, line.find('=')))) {
-      matrix_.warnings.push_back(warning);
+  // Keeps a warning only if all designs with its setting have it. For example,
+  // the options of one engine have an effect as long as any design uses it.
+  void KeepSharedWarnings() {
+    for (const settings::Diagnostic& warning : warnings_) {
+      const auto same_text = [&](const settings::Diagnostic& other) {
+        return other.message == warning.message;
+      };
+      const auto warned =
+          absl::c_count_if(warnings_, [&](const settings::Diagnostic& other) {
+            return same_text(other) && other.source_line == warning.source_line;
+          });
+      auto affected = absl::c_count_if(matrix_.cells, [&](const auto& cell) {
+        return absl::c_linear_search(cell.settings, warning.source_line);
+      });
+      if (affected == 0) affected = std::ssize(matrix_.cells);  // in the file
+      if (warned >= affected && absl::c_none_of(matrix_.warnings, same_text)) {
+        matrix_.warnings.push_back(warning);
+      }
     }
   }
 
   const CompareOptions options_;
   const std::vector<Axis>& axes_;
   DesignMatrix matrix_;
+  std::vector<settings::Diagnostic> warnings_;  // of all cells
 };
 
 // Returns kInvalidArgument if a value of an axis is invalid: no design can run
@@ -299,6 +315,24 @@ absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
   }
   WR_ASSIGN_OR_RETURN(matrix.baseline, FindBaseline(matrix, baseline));
   return matrix;
+}
+
+std::optional<std::int64_t> NumberIn(Slice label) {
+  using enum settings::Dimension;
+  label = label.substr(0, label.find(".."));
+  label.remove_prefix(label.rfind(' ') + 1);
+  std::int64_t number = 0;
+  for (const auto dimension : {kDuration, kSize, kShare, kRateError}) {
+    if (settings::ParseQuantity(label, dimension, &number).ok()) return number;
+  }
+  // "unlimited" reads as 0, which has no place among the other bandwidths.
+  if (settings::ParseQuantity(label, kBandwidth, &number).ok() && number > 0) {
+    return number;
+  }
+  const std::string digits =
+      absl::StrReplaceAll(absl::StripSuffix(label, "/s"), {{"_", ""}});
+  if (absl::SimpleAtoi(digits, &number)) return number;
+  return std::nullopt;
 }
 
 std::string NameOfCell(const std::vector<std::string>& axes,

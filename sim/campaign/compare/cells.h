@@ -3,6 +3,8 @@
 #ifndef WR_SIM_CAMPAIGN_COMPARE_CELLS_H_
 #define WR_SIM_CAMPAIGN_COMPARE_CELLS_H_
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,7 +27,7 @@ struct DesignMatrix {
   std::vector<DesignCell> cells;  // the last axis varies fastest
   // Invalid combinations with the reason: "quorum, raft: why".
   std::vector<std::string> left_out;
-  // The distinct warnings about the values of the axes.
+  // The distinct warnings that apply to all designs with some setting.
   std::vector<settings::Diagnostic> warnings;
   std::size_t baseline = 0;  // index in cells
 };
@@ -41,6 +43,11 @@ absl::StatusOr<MatrixSpec::Axis> ParseAxis(const std::string& text);
 // to change.
 absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
                                          const Scenario& base);
+
+// The number in the label of a value, in its smallest unit: 5 for "5", 8192 for
+// "8KiB", 300 for "open 300/s", and the lower end of a range. Nullopt if there
+// is none, as in "lsm" or "n1".
+std::optional<std::int64_t> NumberIn(Slice label);
 
 // "lsm, raft, nodes 5".
 std::string NameOfCell(const std::vector<std::string>& axes,

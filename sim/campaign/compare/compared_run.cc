@@ -1,13 +1,15 @@
 #include "sim/campaign/compare/compared_run.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "engine/base/hash.h"
+#include "engine/base/mul_div.h"
 #include "reports/compare/measure_history.h"
 #include "reports/report/check_labels.h"
 #include "sim/campaign/compare/tested.h"
@@ -28,12 +30,6 @@ using reports::ComparedRun;
 using reports::GuaranteeState;
 using reports::kNoValue;
 using reports::Measure;
-
-// How many numbers EncodeComparedRun writes before the texts: seed, digest,
-// five fault fields, four flags, the lengths of the first two texts,
-// guarantees and measures.
-constexpr std::size_t kNumbers =
-    14 + reports::kGuaranteeCount + reports::kMeasureCount;
 
 GuaranteeState StateOf(reports::CheckStatus status) {
   switch (status) {
@@ -75,11 +71,13 @@ void FillGuarantees(const Scenario& scenario, const RunResult& result,
 std::int64_t PerOperation(std::uint64_t amount, std::uint64_t of,
                           std::uint64_t scale) {
   if (of == 0) return kNoValue;
-  return static_cast<std::int64_t>(amount * scale / of);
+  return static_cast<std::int64_t>(MulDiv(amount, scale, of));
 }
 
+constexpr std::uint64_t kThousand = 1'000;
+constexpr std::uint64_t kMillion = 1'000'000;
+
 void MeasureCosts(const RunMetrics& metrics, ComparedRun* run) {
-  constexpr std::uint64_t kThousand = 1'000;
   const auto set = [run](Measure measure, std::int64_t value) {
     run->values[std::size_t(measure)] = value;
   };
@@ -95,21 +93,82 @@ void MeasureCosts(const RunMetrics& metrics, ComparedRun* run) {
                    kThousand));
   set(Measure::kDeviceRead,
       PerOperation(load.device_bytes_read, load.operations, 1));
+  set(Measure::kDeviceRequests,
+      PerOperation(load.device_requests, load.operations, kThousand));
+  set(Measure::kReadSpeed,
+      PerOperation(load.device_bytes_read, std::uint64_t(load.device_read_time),
+                   kSecond));
+  set(Measure::kCacheHits,
+      PerOperation(load.cache_hits, load.cache_hits + load.cache_misses,
+                   kMillion));
   set(Measure::kDiskUsed, static_cast<std::int64_t>(metrics.disk_bytes_used));
 }
 
-// True if the last role of a target of the fault, before it, was leader.
-bool HitsLeader(const reports::History& history, const LedgerEntry& entry) {
-  return absl::c_any_of(entry.nodes, [&](NodeId node) {
-    const std::string name = NodeName(node);
-    bool leads = false;
+// Splits the bytes that were written to files between the storage engines and
+// the replicated logs. Without such a log, the engine keeps its own journal.
+void SplitAmplification(const SystemTraits& traits, const LoadWork& load,
+                        ComparedRun* run) {
+  if (!traits.transparent) return;
+  const std::uint64_t engine =
+      std::min(load.engine_bytes_written, load.file_bytes_written);
+  run->values[std::size_t(Measure::kEngineAmplification)] =
+      PerOperation(engine, load.value_bytes_written, kThousand);
+  if (!traits.has_log) return;
+  run->values[std::size_t(Measure::kLogAmplification)] = PerOperation(
+      load.file_bytes_written - engine, load.value_bytes_written, kThousand);
+}
+
+// The utilization of a resource is that of its busiest instance.
+void MeasureUtilization(const SystemTraits& traits, const LoadWork& load,
+                        ComparedRun* run) {
+  constexpr Measure kOfResource[] = {
+      Measure::kCpuBusy,          Measure::kDiskBusy,
+      Measure::kNetworkBusy,      Measure::kEngineReadsBusy,
+      Measure::kEngineWritesBusy, Measure::kSyncsBusy};
+  for (const auto& [instance, busy] : load.busy) {
+    const Resource resource = instance.first;
+    // The code of other systems takes no simulated time.
+    if (resource == Resource::kCpu && !traits.transparent) continue;
+    if (resource == Resource::kSyncs && !traits.syncs_before_ack) continue;
+    std::int64_t& most =
+        run->values[std::size_t(kOfResource[std::size_t(resource)])];
+    most = std::max(
+        most, PerOperation(std::uint64_t(std::clamp<Nanos>(busy, 0, load.time)),
+                           std::uint64_t(load.time), kMillion));
+  }
+}
+
+// The longest time from a fault that hit a leader until its group had the next
+// leader. If several faults hit it, the last one counts.
+std::int64_t ElectionTime(const RunResult& result) {
+  const reports::History& history = result.history;
+  std::vector<reports::GroupRole> roles = history.group_roles();
+  if (roles.empty()) {
     for (const reports::NodeEvent& event : history.node_events()) {
-      if (event.ns >= entry.fired_at || history.name(event.node) != name)
-        continue;
-      leads = event.kind == reports::NodeEventKind::kLeader;
+      roles.push_back({.ns = event.ns, .node = event.node, .role = event.kind});
     }
-    return leads;
-  });
+  }
+  std::map<std::uint32_t, reports::GroupRole> leaders;  // by group
+  std::int64_t longest = kNoValue;
+  for (const reports::GroupRole& next : roles) {
+    if (next.role != reports::NodeEventKind::kLeader) continue;
+    reports::GroupRole& old =
+        leaders.try_emplace(next.group, next).first->second;
+    std::optional<Nanos> hit_at;
+    for (const LedgerEntry& entry : result.ledger.entries()) {
+      const auto is_leader = [&](NodeId node) {
+        return NodeName(node) == history.name(old.node);
+      };
+      if (entry.verdict() == FaultVerdict::kEffective &&
+          entry.fired_at >= old.ns && entry.fired_at < next.ns &&
+          absl::c_any_of(entry.nodes, is_leader)) {
+        hit_at = std::max(hit_at.value_or(entry.fired_at), entry.fired_at);
+      }
+    }
+    if (hit_at) longest = std::max(longest, next.ns - *hit_at);
+    old = next;
+  }
+  return longest;
 }
 
 // False for a masked fault, and for a pause or slow disk that could make no
@@ -129,9 +188,7 @@ void CountFaults(const RunResult& result, ComparedRun* run) {
   std::string hits;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.fired && CountsAsTried(entry)) {
-      const std::uint64_t kind = BitOf(entry.fault.kind);
-      run->kinds_fired |= kind;
-      if (HitsLeader(result.history, entry)) run->kinds_at_leader |= kind;
+      run->kinds_fired |= BitOf(entry.fault.kind);
     }
     ++run->faults_planned;
     run->faults_effective +=
@@ -233,48 +290,16 @@ void FillVerdicts(const Scenario& scenario, const RunResult& result,
   NoteUnmet({needs, result, Judge(needs, result)}, run);
 }
 
-// True if a client's timeout may have set the length of the outage: the outage
-// is about as long as `timeout`, and a retry after that timeout ended it. Then
-// the cluster may have recovered earlier.
-bool ClientDecides(const RunResult& result, const reports::Interval& outage,
-                   Nanos timeout) {
-  if (outage.length() < timeout / 2 || outage.length() > 2 * timeout) {
-    return false;
-  }
-  const auto& ops = result.history.ops();
-  return absl::c_any_of(ops, [&](const reports::Operation& op) {
-    return op.return_ns == outage.to_ns && op.attempts > 1 &&
-           op.outcome == reports::Outcome::kOk &&
-           op.return_ns - op.call_ns >= timeout;
-  });
-}
-
-// True if the workload has reads, but none was pending for half of `outage`.
-bool BlocksReads(const RunResult& result, const reports::Interval& outage) {
-  // A shorter wait is normal latency.
-  if (outage.length() < 100 * kMillisecond) return false;
-  bool has_reads = false;
-  Nanos covered_to = outage.from_ns;
-  Nanos longest_gap = 0;
-  for (const reports::Operation& op : result.history.ops()) {  // by call_ns
-    if (!reports::IsRead(op) || op.call_ns >= outage.to_ns) continue;
-    has_reads = true;
-    longest_gap = std::max(longest_gap, op.call_ns - covered_to);
-    covered_to = std::max(covered_to, std::min(op.return_ns, outage.to_ns));
-  }
-  longest_gap = std::max(longest_gap, outage.to_ns - covered_to);
-  return has_reads && longest_gap > outage.length() / 2;
-}
-
-// Measures availability after start-up. With several groups, takes the worst
-// value.
+// Measures availability from `steady_from` to `clients_end`. With several
+// groups, takes the worst value.
 void MeasureAvailability(const Streams& streams, Nanos steady_from,
-                         ComparedRun* run) {
+                         Nanos clients_end, ComparedRun* run) {
   for (const reports::ServedStream& stream : streams.all()) {
     const reports::Service& service = stream.service;
     std::int64_t& served = run->values[std::size_t(
         stream.reads ? Measure::kCanRead : Measure::kCanWrite)];
     reports::Interval asked = service.asked();
+    asked.to_ns = std::max(asked.from_ns, std::min(asked.to_ns, clients_end));
     if (steady_from < asked.to_ns) {
       asked.from_ns = std::max(asked.from_ns, steady_from);
     }
@@ -284,28 +309,123 @@ void MeasureAvailability(const Streams& streams, Nanos steady_from,
   }
 }
 
-void MeasureOutages(const Scenario& scenario, const RunResult& result,
+// Measures availability and the longest outages after start-up. Reads get no
+// values if the clients tried none for a while, because all of them were
+// waiting for writes.
+void MeasureOutages(const RunResult& result, Nanos clients_end,
                     ComparedRun* run) {
+  // A shorter silence is normal latency.
+  constexpr Nanos kNoticeable = 100 * kMillisecond;
   const Streams streams(result);
   const Nanos steady_from =
       reports::SteadyState(result.history, {0, streams.end()}).from_ns;
-  MeasureAvailability(streams, steady_from, run);
+  MeasureAvailability(streams, steady_from, clients_end, run);
   if (const auto reads =
-          LongestOutageOf(result, streams, /*reads=*/true, steady_from))
-    run->values[std::size_t(Measure::kReadOutage)] = reads->time.length();
-  const auto writes =
-      LongestOutageOf(result, streams, /*reads=*/false, steady_from);
-  if (!writes) return;
-  run->values[std::size_t(Measure::kWriteOutage)] = writes->time.length();
-  run->client_decides =
-      ClientDecides(result, writes->time, scenario.workload.timeout);
-  run->reads_blocked = BlocksReads(result, writes->time);
+          LongestOutageOf(result, streams, /*reads=*/true, steady_from)) {
+    const Nanos length = reads->time.length();
+    run->reads_blocked =
+        reads->blocked >= std::max(length, steady_from) + kNoticeable;
+    if (run->reads_blocked) {
+      run->values[std::size_t(Measure::kCanRead)] = kNoValue;
+    } else {
+      run->values[std::size_t(Measure::kReadOutage)] = length;
+    }
+  }
+  if (const auto writes =
+          LongestOutageOf(result, streams, /*reads=*/false, steady_from)) {
+    run->values[std::size_t(Measure::kWriteOutage)] = writes->time.length();
+  }
   // Clients go on for a while if the load ends during an outage.
   const Streams seen(result,
                      std::max(result.load_ended, result.liveness.healed));
-  for (const reports::ServedStream& stream : seen.all())
+  for (const reports::ServedStream& stream : seen.all()) {
     run->ends_in_outage |=
         !stream.reads && OutageUntil(stream.service, seen.end());
+  }
+}
+
+// Numbers are decimal and end with a space. A text or a list begins with its
+// length.
+class RunEncoder {
+ public:
+  template <typename T>
+  void Number(T& value) {
+    absl::StrAppend(&text, static_cast<std::int64_t>(value), " ");
+  }
+  template <typename List>
+  void Length(List& list) {
+    absl::StrAppend(&text, list.size(), " ");
+  }
+  void Text(const std::string& value) {
+    absl::StrAppend(&text, value.size(), " ", value);
+  }
+
+  std::string text;
+};
+
+class RunDecoder {
+ public:
+  explicit RunDecoder(Slice text) : rest_(text) {}
+
+  template <typename T>
+  void Number(T& value) {
+    const std::size_t end = rest_.find(' ');
+    std::int64_t number = 0;
+    ok_ = ok_ && end != Slice::npos &&
+          absl::SimpleAtoi(rest_.substr(0, end), &number);
+    if (!ok_) return;
+    rest_.remove_prefix(end + 1);
+    value = static_cast<T>(number);
+  }
+  template <typename List>
+  void Length(List& list) {
+    std::size_t size = 0;
+    Number(size);
+    ok_ = ok_ && size <= rest_.size();
+    if (ok_) list.resize(size);
+  }
+  void Text(std::string& value) {
+    Length(value);
+    if (!ok_) return;
+    value = std::string(rest_.substr(0, value.size()));
+    rest_.remove_prefix(value.size());
+  }
+
+  bool done() const { return ok_ && rest_.empty(); }
+
+ private:
+  Slice rest_;
+  bool ok_ = true;
+};
+
+// Lists the fields once, for both directions.
+template <typename Run, typename Coder>
+void CodeFields(Run& run, Coder* coder) {
+  for (auto* number :
+       {&run.seed, &run.digest, &run.faults_planned, &run.faults_effective,
+        &run.faults_hash, &run.kinds_fired}) {
+    coder->Number(*number);
+  }
+  for (auto* flag :
+       {&run.unmeasured, &run.ends_in_outage, &run.reads_blocked}) {
+    coder->Number(*flag);
+  }
+  for (auto& state : run.guarantees) coder->Number(state);
+  for (auto& value : run.values) coder->Number(value);
+  coder->Number(run.timeline.period_ns);
+  for (auto* rates : {&run.timeline.reads, &run.timeline.writes}) {
+    coder->Length(*rates);
+    for (auto& rate : *rates) coder->Number(rate);
+  }
+  coder->Length(run.timeline.faults);
+  for (auto& fault : run.timeline.faults) {
+    coder->Text(fault.text);
+    coder->Number(fault.from_ns);
+    coder->Number(fault.to_ns);
+  }
+  for (auto* text : {&run.missed_steps, &run.unmet, &run.defect, &run.dead}) {
+    coder->Text(*text);
+  }
 }
 
 }  // namespace
@@ -317,6 +437,7 @@ ComparedRun MeasureDesign(const Scenario& scenario, std::uint64_t seed,
   RunOptions options;
   options.seed = seed;
   options.stacks = stacks;
+  options.measures_usage = true;
   const auto result = Run(scenario, options);
   if (!result.ok()) {
     run.defect = std::string(result.status().message());
@@ -325,11 +446,21 @@ ComparedRun MeasureDesign(const Scenario& scenario, std::uint64_t seed,
   run.digest = result->digest;
   FillVerdicts(scenario, *result, &run);
   FillGuarantees(scenario, *result, &run);
-  MeasureOutages(scenario, *result, &run);
-  reports::MeasureHistory(result->history, /*from_ns=*/0, result->load_ended,
+  const Nanos clients_end =
+      result->metrics.finished_early
+          ? reports::EndOfResponses(result->history, result->load_ended)
+          : result->load_ended;
+  MeasureOutages(*result, clients_end, &run);
+  run.timeline = reports::MeasureTimeline(result->history, result->load_ended);
+  reports::MeasureHistory(result->history, /*from_ns=*/0, clients_end,
                           TopologyOf(scenario) != nullptr ? kRegions : 0,
                           &run.values);
   MeasureCosts(result->metrics, &run);
+  SplitAmplification(TraitsOf(scenario), result->metrics.load, &run);
+  MeasureUtilization(TraitsOf(scenario), result->metrics.load, &run);
+  run.values[std::size_t(Measure::kElection)] = ElectionTime(*result);
+  run.values[std::size_t(Measure::kCatchUp)] =
+      result->metrics.catch_up_time.value_or(kNoValue);
   if (const auto& lost = result->metrics.lost_to_conflicts) {
     run.values[std::size_t(Measure::kConflicts)] =
         static_cast<std::int64_t>(*lost);
@@ -341,79 +472,19 @@ ComparedRun MeasureDesign(const Scenario& scenario, std::uint64_t seed,
 }
 
 std::string EncodeComparedRun(const ComparedRun& run) {
-  std::string text = absl::StrCat(
-      run.seed, " ", run.digest, " ", run.faults_planned, " ",
-      run.faults_effective, " ", run.faults_hash, " ",
-      run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0, " ",
-      run.reads_blocked ? 1 : 0, " ", run.unmeasured ? 1 : 0, " ",
-      run.dead.size(), " ", run.unmet.size(), " ", run.kinds_fired, " ",
-      run.kinds_at_leader, " ", run.missed_steps.size());
-  for (const GuaranteeState state : run.guarantees) {
-    absl::StrAppend(&text, " ", static_cast<int>(state));
-  }
-  for (const std::int64_t value : run.values)
-    absl::StrAppend(&text, " ", value);
-  return absl::StrCat(text, " ", run.missed_steps, run.dead, run.unmet,
-                      run.defect);
+  RunEncoder encoder;
+  CodeFields(run, &encoder);
+  return std::move(encoder.text);
 }
 
 absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
-  const std::vector<std::string> words =
-      absl::StrSplit(text, absl::MaxSplits(' ', kNumbers));
-  const absl::Status damaged =
-      absl::DataLossError("a worker returned an invalid result");
-  if (words.size() != kNumbers + 1) return damaged;
   ComparedRun run;
-  std::uint64_t client_decides = 0;
-  std::uint64_t ends_in_outage = 0;
-  std::uint64_t reads_blocked = 0;
-  std::uint64_t unmeasured = 0;
-  std::uint64_t dead_bytes = 0;
-  std::uint64_t unmet_bytes = 0;
-  std::uint64_t steps_bytes = 0;
-  std::uint64_t* const head[] = {&run.seed,
-                                 &run.digest,
-                                 &run.faults_planned,
-                                 &run.faults_effective,
-                                 &run.faults_hash,
-                                 &client_decides,
-                                 &ends_in_outage,
-                                 &reads_blocked,
-                                 &unmeasured,
-                                 &dead_bytes,
-                                 &unmet_bytes,
-                                 &run.kinds_fired,
-                                 &run.kinds_at_leader,
-                                 &steps_bytes};
-  std::size_t at = 0;
-  for (std::uint64_t* number : head) {
-    if (!absl::SimpleAtoi(words[at++], number)) return damaged;
+  RunDecoder decoder(text);
+  CodeFields(run, &decoder);
+  if (!decoder.done() ||
+      std::ranges::max(run.guarantees) > GuaranteeState::kUndecided) {
+    return absl::DataLossError("a worker returned an invalid result");
   }
-  for (GuaranteeState& state : run.guarantees) {
-    int number = 0;
-    if (!absl::SimpleAtoi(words[at++], &number) || number < 0 ||
-        number > static_cast<int>(GuaranteeState::kUndecided)) {
-      return damaged;
-    }
-    state = GuaranteeState(number);
-  }
-  for (std::int64_t& value : run.values) {
-    if (!absl::SimpleAtoi(words[at++], &value)) return damaged;
-  }
-  if (steps_bytes > words[at].size()) return damaged;
-  run.missed_steps = words[at].substr(0, steps_bytes);
-  const std::string texts = words[at].substr(steps_bytes);
-  if (dead_bytes > texts.size() || unmet_bytes > texts.size() - dead_bytes ||
-      client_decides > 1 || ends_in_outage > 1 || reads_blocked > 1 ||
-      unmeasured > 1)
-    return damaged;
-  run.client_decides = client_decides == 1;
-  run.ends_in_outage = ends_in_outage == 1;
-  run.reads_blocked = reads_blocked == 1;
-  run.unmeasured = unmeasured == 1;
-  run.dead = texts.substr(0, dead_bytes);
-  run.unmet = texts.substr(dead_bytes, unmet_bytes);
-  run.defect = texts.substr(dead_bytes + unmet_bytes);
   return run;
 }
 

@@ -19,9 +19,7 @@ namespace wringer::sim {
 reports::ComparedRun MeasureDesign(const Scenario& scenario, std::uint64_t seed,
                                    fiber::StackReserve* stacks);
 
-// Encodes all numbers of the run in decimal, separated by spaces, and then its
-// texts. DecodeComparedRun returns an equal run, or kDataLoss if the text is
-// invalid.
+// DecodeComparedRun returns an equal run, or kDataLoss if the text is invalid.
 std::string EncodeComparedRun(const reports::ComparedRun& run);
 absl::StatusOr<reports::ComparedRun> DecodeComparedRun(const std::string& text);
 

@@ -89,37 +89,8 @@ bool HadStall(std::uint64_t kinds_fired) {
   return (kinds_fired & (BitOf(kPause) | BitOf(kSlowDisk))) != 0;
 }
 
-// True if the key sets how long a leader may be silent before it is replaced.
-bool IsLeaderTimeout(Slice key) {
-  return absl::EndsWith(key, ".election") ||
-         absl::EndsWith(key, ".failover_timeout");
-}
-
-// True if the key sets how long a node may be silent before it counts as
-// failed.
-bool IsTimeout(Slice key) {
-  const Slice name = key.substr(key.rfind('.') + 1);
-  return absl::StrContains(name, "timeout") || name == "election" ||
-         name == "phi" || name == "degrade_after" || name == "replace_after";
-}
-
-}  // namespace
-
-std::string UntestedTimeout(const DesignMatrix& matrix,
-                            std::uint64_t kinds_fired,
-                            std::uint64_t kinds_at_leader) {
-  for (std::size_t axis = 0; axis < matrix.axes.size(); ++axis) {
-    const bool varies = absl::c_any_of(matrix.cells, [&](const auto& cell) {
-      return cell.values[axis] != matrix.cells[0].values[axis];
-    });
-    const std::string& key = matrix.axes[axis];
-    const bool tested =
-        HadStall(IsLeaderTimeout(key) ? kinds_at_leader : kinds_fired);
-    if (varies && IsTimeout(key) && !tested) return key;
-  }
-  return "";
-}
-
+// Names the common accidents that the scenario does not try. Only the kinds
+// listed below count as a try; for example, a slow disk is not "a wrong clock".
 std::string NotTried(std::uint64_t kinds_fired) {
   using enum FaultKind;
   std::vector<std::string> missing;
@@ -136,6 +107,34 @@ std::string NotTried(std::uint64_t kinds_fired) {
   }
   if (!HadStall(kinds_fired)) missing.push_back("a pause or a slow disk");
   return absl::StrJoin(missing, ", ");
+}
+
+}  // namespace
+
+std::string ConditionsOf(const std::vector<DesignCell>& cells,
+                         std::uint64_t kinds_fired) {
+  std::vector<Slice> kinds;
+  for (std::size_t i = 0; i < std::size(kFaultKinds); ++i) {
+    const auto kind = static_cast<FaultKind>(i);
+    if ((kinds_fired & BitOf(kind)) != 0 && kind != FaultKind::kHeal) {
+      kinds.push_back(NameOf(kind));
+    }
+  }
+  std::string text =
+      kinds.empty() ? "No faults."
+                    : absl::StrCat("Faults: ", absl::StrJoin(kinds, ", "), ".");
+  const std::string tuning = CommonValue(cells, "cluster.server_tuning");
+  if (tuning.empty()) return text;
+  const bool as_server = absl::c_all_of(cells, [](const DesignCell& cell) {
+    return cell.scenario.source.IsWritten("defaults");
+  });
+  return absl::StrCat(text, " ",
+                      tuning == "false"    ? "No server tuning"
+                      : tuning == "varied" ? "Varied server tuning"
+                      : as_server          ? "Defaults of wringerd"
+                                           : "Server tuning",
+                      ", ", CommonValue(cells, "workload.protocol"),
+                      " clients.");
 }
 
 bool IsLoad(Slice key) {

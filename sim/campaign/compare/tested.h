@@ -24,11 +24,6 @@ inline std::uint64_t BitOf(FaultKind kind) {
   return std::uint64_t{1} << static_cast<int>(kind);
 }
 
-// Names the common accidents that the scenario does not try: crash, power loss,
-// partition, wrong clock and lost disk. Only the kinds listed below count as a
-// try; for example, a slow disk does not count as "a wrong clock".
-std::string NotTried(std::uint64_t kinds_fired);
-
 // Returns one sentence each for workload, hardware, clocks and faults, and one
 // for the classes of faults that were not tried. Values that differ between the
 // designs are called "varied", but faults and regions are taken from the first
@@ -37,12 +32,9 @@ std::string NotTried(std::uint64_t kinds_fired);
 std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
                                        std::uint64_t kinds_fired);
 
-// Returns the first axis that varies a timeout, unless a pause or a slow disk
-// is among `kinds_fired`. For a timeout that replaces a leader, it must be
-// among `kinds_at_leader`. Returns "" if there is no such axis.
-std::string UntestedTimeout(const DesignMatrix& matrix,
-                            std::uint64_t kinds_fired,
-                            std::uint64_t kinds_at_leader);
+// The short form: "Faults: crash, link. Server tuning, library clients."
+std::string ConditionsOf(const std::vector<DesignCell>& cells,
+                         std::uint64_t kinds_fired);
 
 }  // namespace wringer::sim
 

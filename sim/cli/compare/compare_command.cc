@@ -3,8 +3,10 @@
 // so every design gets the same requests and the same planned faults.
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -13,12 +15,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "engine/settings/renamed_keys.h"
+#include "reports/compare/answer.h"
 #include "reports/compare/formats.h"
 #include "reports/compare/page.h"
-#include "reports/compare/risk_ranks.h"
+#include "reports/compare/statistics.h"
 #include "reports/compare/text.h"
 #include "reports/compare/yearly.h"
 #include "sim/campaign/campaign.h"
@@ -33,6 +35,7 @@
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/harness/system/system.h"
+#include "sim/scenario/names.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/design/risk.h"
 #include "sim/systems/kv/design/spare.h"
@@ -44,14 +47,6 @@ namespace {
 using reports::ComparedRun;
 using reports::Comparison;
 using reports::Measure;
-
-// The measures that decide the best design unless --best is given, the most
-// important first.
-constexpr Measure kUsualBest[] = {
-    Measure::kLostAcks,          Measure::kCanWrite, Measure::kThroughput,
-    Measure::kWriteP50,          Measure::kWriteP99, Measure::kReadP99,
-    Measure::kStaleReads,        Measure::kSyncs,    Measure::kDiskWritten,
-    Measure::kWriteAmplification};
 
 // Returns the default conditions, which are added to those of the user
 // (`given`). The best design must keep all acknowledged writes, transfers
@@ -71,6 +66,7 @@ std::vector<reports::Need> UsualNeeds(const std::vector<reports::Need>& given) {
   std::vector<reports::Need> usual;
   for (const std::string& text : texts) {
     reports::ParseNeed(text, &usual.emplace_back());
+    usual.back().is_default = true;
   }
   return usual;
 }
@@ -120,19 +116,17 @@ std::string WhyNoYear(const sim::Scenario& scenario,
   }
   if (spares && design.facts().has_leader &&
       sim::Kv(scenario.cluster).groups == 1 &&
-      std::ranges::none_of(cell.runs, &ComparedRun::kinds_at_leader)) {
+      reports::SpreadOf(cell, Measure::kElection).runs == 0) {
     return "the fault caused no failover in any run; target \"any\" and use "
            "more seeds";
   }
   return "";
 }
 
-std::uint64_t KindsFired(
-    const reports::Comparison& comparison,
-    std::uint64_t ComparedRun::* which = &ComparedRun::kinds_fired) {
+std::uint64_t KindsFired(const reports::Comparison& comparison) {
   std::uint64_t kinds = 0;
   for (const reports::ComparedCell& cell : comparison.cells) {
-    for (const ComparedRun& run : cell.runs) kinds |= run.*which;
+    for (const ComparedRun& run : cell.runs) kinds |= run.kinds_fired;
   }
   return kinds;
 }
@@ -180,12 +174,11 @@ class Compare {
     DropUntestedNeeds();
     c_.tested = sim::WhatWasTested(matrix_.cells, KindsFired(c_));
     if (!options_.rates.empty()) AddYears();
-    c_.not_tried = sim::NotTried(KindsFired(c_));
-    c_.untested_timeout = sim::UntestedTimeout(
-        matrix_, KindsFired(c_), KindsFired(c_, &ComparedRun::kinds_at_leader));
-    reports::AddRiskRanks(&c_);
+    c_.conditions =
+        sim::ConditionsOf(matrix_.cells, KindsFired(c_)) + OnlySimulated();
     if (text) {
-      Out(reports::ComparisonText(c_, StyleFor(common_, 1)));
+      Out(reports::ComparisonText(c_, StyleFor(common_, 1),
+                                  common_.verbose > 0));
     } else {
       Out(Formatted());
     }
@@ -212,9 +205,15 @@ class Compare {
         !MayBeSaved(options_.baseline)) {
       return sim::kUsage;
     }
-    std::optional<sim::Scenario> base =
-        LoadOrPrintError(common_, options_.scenario, options_.settings);
-    if (!base) return sim::kUsage;
+    // The axes may answer the warnings about the file, so the designs give
+    // them.
+    const sim::ParseResult read =
+        sim::Load(options_.scenario, options_.settings);
+    const std::optional<sim::Scenario>& base = read.scenario;
+    if (!base) {
+      PrintDiagnostics(common_, read.diagnostics);
+      return sim::kUsage;
+    }
     if (!CanWriteTo(options_.html, "--html")) return sim::kUsage;
     known_design_ = sim::TraitsOf(*base).transparent;
     if (!options_.rates.empty() && !known_design_) {
@@ -246,9 +245,7 @@ class Compare {
     c_.axes = matrix_.axes;
     c_.left_out = matrix_.left_out;
     c_.baseline = matrix_.baseline;
-    for (std::size_t i = 0; i < matrix_.axes.size(); ++i) {
-      if (sim::IsLoad(matrix_.axes[i])) c_.loads.push_back(i);
-    }
+    c_.curve_axis = CurveAxis();
     AddCells();
     return SetGoals(base->matrix.value_or(sim::MatrixSpec()));
   }
@@ -261,8 +258,10 @@ class Compare {
     const std::vector<sim::Risk> risks =
         known_design_ ? sim::RisksOf(designs)
                       : std::vector<sim::Risk>(designs.size());
-    constexpr std::uint32_t kByOperator =
-        1u << static_cast<int>(sim::FaultClass::kConfig);
+    const auto is_load = [this](std::size_t axis) {
+      return sim::IsLoad(matrix_.axes[axis]);
+    };
+    const std::optional<std::size_t> x = c_.curve_axis;
     for (const sim::DesignCell& cell : matrix_.cells) {
       const sim::Risk& risk = risks[c_.cells.size()];
       c_.cells.push_back(
@@ -273,22 +272,61 @@ class Compare {
                                    ShellQuoted(options_.scenario),
                                    sim::SetFlags(cell.settings)),
            .risk = sim::RiskText(risk),
-           .loses = risk.loses & ~kByOperator,
-           .operator_may_lose = (risk.loses & kByOperator) != 0,
-           .risk_ranks = risk.ranks,
-           .design = NameOfPart(cell, /*loads=*/false),
-           .load = NameOfPart(cell, /*loads=*/true),
+           .design = NameOfPart(cell, std::not_fn(is_load)),
+           .load = NameOfPart(cell, is_load),
+           .position = x ? *sim::NumberIn(cell.labels[*x]) : 0,
+           .curve =
+               NameOfPart(cell, [x](std::size_t axis) { return axis != x; }),
            .runs = std::vector<ComparedRun>(seeds_)});
     }
   }
 
-  // The cell's name, built only from its load axes (see IsLoad) if `loads` is
-  // true, else only from its other axes.
-  std::string NameOfPart(const sim::DesignCell& cell, bool loads) const {
+  // Of two numeric axes with equally many values, prefers the load.
+  std::optional<std::size_t> CurveAxis() const {
+    std::optional<std::size_t> best;
+    std::pair<std::size_t, bool> most = {1, true};
+    for (std::size_t i = 0; i < matrix_.axes.size(); ++i) {
+      std::set<std::int64_t> numbers;
+      bool numeric = true;
+      for (const sim::DesignCell& cell : matrix_.cells) {
+        const auto number = sim::NumberIn(cell.labels[i]);
+        numeric &= number.has_value();
+        numbers.insert(number.value_or(0));
+      }
+      const std::pair own(numbers.size(), sim::IsLoad(matrix_.axes[i]));
+      if (!numeric || own <= most) continue;
+      best = i;
+      most = own;
+    }
+    return best;
+  }
+
+  // Names the settings that the real server lacks, if a design has any.
+  std::string OnlySimulated() const {
+    if (!known_design_) return "";
+    std::set<std::string> missing;
+    for (const sim::DesignCell& cell : matrix_.cells) {
+      const sim::KvSpec& kv = sim::Kv(cell.scenario);
+      if (!sim::DesignOf(cell.scenario).facts().real_processes) {
+        missing.insert(
+            absl::StrCat("model ", settings::NameOf(kv.replication.model)));
+      }
+      if (kv.wal.sync == sim::SyncPolicy::kInterval) {
+        missing.insert("sync interval");
+      }
+    }
+    if (missing.empty()) return "";
+    return absl::StrCat(" Not in wringerd: ", absl::StrJoin(missing, ", "),
+                        ".");
+  }
+
+  // The cell's name, built only from the axes whose index `includes` accepts.
+  template <typename Includes>
+  std::string NameOfPart(const sim::DesignCell& cell, Includes includes) const {
     std::vector<std::string> axes;
     std::vector<std::string> labels;
     for (std::size_t i = 0; i < matrix_.axes.size(); ++i) {
-      if (sim::IsLoad(matrix_.axes[i]) != loads) continue;
+      if (!includes(i)) continue;
       axes.push_back(matrix_.axes[i]);
       labels.push_back(cell.labels[i]);
     }
@@ -308,7 +346,6 @@ class Compare {
     }
     const std::vector<reports::Need> usual = UsualNeeds(c_.needs);
     c_.needs.insert(c_.needs.begin(), usual.begin(), usual.end());
-    usual_needs_ = std::ssize(usual);
     for (const std::string& list :
          options_.best.empty() ? spec.best : options_.best) {
       // The name of a row may have a comma: "write, p99".
@@ -322,9 +359,6 @@ class Compare {
         }
         c_.best.push_back(*measure);
       }
-    }
-    if (c_.best.empty()) {
-      c_.best.assign(std::begin(kUsualBest), std::end(kUsualBest));
     }
     return sim::kHeld;
   }
@@ -349,7 +383,6 @@ class Compare {
           .outage_seconds = MeanOf(c_.cells[i], Measure::kWriteOutage) / 1e9,
           .lost_writes = MeanOf(c_.cells[i], Measure::kLostAcks)};
       const reports::Year year = reports::YearOf(rates_, one);
-      c_.cells[i].year = year;
       c_.years.push_back(
           absl::StrCat(c_.cells[i].name, ": ", reports::YearText(year), "."));
     }
@@ -390,15 +423,13 @@ class Compare {
   // the workload only reads. An untested condition counts as not met, so it
   // would rule out every design.
   void DropUntestedNeeds() {
-    const auto usual = c_.needs.begin() + usual_needs_;
-    const auto untested =
-        std::remove_if(c_.needs.begin(), usual, [this](const auto& need) {
-          return absl::c_none_of(c_.cells,
-                                 [&need](const reports::ComparedCell& cell) {
-                                   return reports::Tested(cell, need);
-                                 });
-        });
-    c_.needs.erase(untested, usual);
+    std::erase_if(c_.needs, [this](const reports::Need& need) {
+      return need.is_default &&
+             absl::c_none_of(c_.cells,
+                             [&need](const reports::ComparedCell& cell) {
+                               return reports::Tested(cell, need);
+                             });
+    });
   }
 
   static std::string KnownMeasures() {
@@ -443,11 +474,9 @@ class Compare {
   }
 
   void FirstLine() const {
-    Out(absl::StrCat(
-        sim::BuildLine(), "   ", options_.scenario, "\n  ", c_.title, "\n  ",
-        Counted(c_.cells.size(), "design"), " x ", sim::CountText(seeds_),
-        seeds_ == 1 ? " seed" : " seeds",
-        ": the same requests and planned faults for each design\n"));
+    if (common_.verbose > 0) Out(sim::BuildLine() + "\n");
+    Out(absl::StrCat(c_.title.empty() ? c_.path : c_.title, "   ",
+                     reports::RunsText(c_.cells.size(), seeds_), "\n"));
   }
 
   // Returns the plan of a sweep in which each design is a scenario. All designs
@@ -628,7 +657,9 @@ class Compare {
 
   std::string Formatted() const {
     if (options_.format == "csv") return reports::ComparisonCsv(c_);
-    if (options_.format == "md") return reports::ComparisonMarkdown(c_);
+    if (options_.format == "md") {
+      return reports::ComparisonMarkdown(c_, common_.verbose > 0);
+    }
     return reports::ComparisonJson(c_) + "\n";
   }
 
@@ -660,9 +691,8 @@ class Compare {
   bool known_design_ = false;  // the scenario is one of our database
   std::uint64_t seeds_ = 0;
   Comparison c_;
-  reports::FailureRates rates_;     // --a-year
-  std::ptrdiff_t usual_needs_ = 0;  // how many of c_.needs are UsualNeeds
-  std::vector<std::size_t> done_;   // number of designs that have run, by seed
+  reports::FailureRates rates_;    // --a-year
+  std::vector<std::size_t> done_;  // number of designs that have run, by seed
   std::map<std::string, std::size_t> numbers_;  // index, by NumberedName
   std::optional<sim::ResultsDir> results_;
   std::vector<sim::Part> missing_;  // parts that did not end

@@ -469,9 +469,9 @@ const Table& MatrixTable() {
        Value<ConditionListCodec, &S::where>(
            "where", "conditions that a design must meet, as in `--where`",
            "[\"linearizable\", \"write_p99<10ms\"]"),
-       Value<TextListCodec, &S::best>("best",
-                                      "metrics that determine the best design",
-                                      "[\"throughput\", \"write_p99\"]")});
+       Value<TextListCodec, &S::best>(
+           "best", "metrics by which to recommend a design, as in `--best`",
+           "[\"throughput\", \"write_p99\"]")});
   return kTable;
 }
 

@@ -224,24 +224,27 @@ test('readable without scripts', async () => {
 test('a comparison: a design that misses a limit is not recommended', async () => {
   const page = await browser.show(file('limit'));
   assert.match(await page.locator('.advice').textContent(), /^No design meets/);
-  assert.equal(await page.locator('tr.first').count(), 0);
-  assert.doesNotMatch(await page.locator('body').innerText(), /\b1 seeds|medians of 1 /);
+  assert.equal(await page.locator('.first').count(), 0);
+  assert.doesNotMatch(await page.locator('body').innerText(), /\b1 seeds|median of 1 /);
   await page.close();
 });
 
-test('a comparison: what is needed decides, and a number leads to its worst run', async () => {
+test('a comparison: a numeric axis gets one curve for each design', async () => {
+  const page = await browser.show(file('limit'));
+  const chart = page.locator('.curves figure').first();
+  await chart.getByLabel('Metric').selectOption('throughput');
+  assert.equal(await chart.locator('polyline').count(), 2);
+  const [few, many] = await chart.locator('circle').evaluateAll((dots) => dots.map((dot) => dot.cy.baseVal.value));
+  assert.ok(many < few, 'more clients get more done');
+  await page.close();
+});
+
+test('a comparison: losses come first, and a number leads to its worst run', async () => {
   const page = await browser.show(file('compare'));
-  const best = page.locator('tr.first th');
-  await page.getByLabel('Metric to rank by').selectOption('write_p50');
-  const lossless = page.getByLabel('durability');
-  assert.ok(await lossless.isChecked(), 'a lost write is never recommended by default');
-  await lossless.uncheck();
-  assert.match(await best.textContent(), /^async/);
-  await page.getByLabel('Metric to rank by').selectOption('write_availability');
-  assert.match(await best.textContent(), /^semi-sync/, 'the recommended design wins a tie');
-  await page.getByLabel('Metric to rank by').selectOption('write_p50');
-  await lossless.check();
-  assert.doesNotMatch(await best.textContent(), /^async/);
+  assert.equal(await page.locator('.advice').count(), 0, 'nobody said what to optimize');
+  assert.match(await page.locator('.designs tbody tr').first().innerText(), /^lost writes \(worst\)\s+[1-9]\d*\s+0\s+0/);
+  assert.equal(await page.locator('.timelines .strip svg').count(), 3);
+  assert.match(await page.locator('.faults').first().innerText(), /power-loss n1/);
   await page.locator('.cell').first().click();
   assert.match(await page.locator('.runs code').textContent(), /^\S*wringer run .* --set \S+ --seed \d+$/);
   await page.close();

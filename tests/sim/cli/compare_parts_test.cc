@@ -29,6 +29,16 @@ TEST(Loads, AreWhatNobodyCanChoose) {
   }
 }
 
+TEST(Axes, HaveNumbersInTheirSmallestUnit) {
+  EXPECT_EQ(sim::NumberIn("10_000"), 10'000);
+  EXPECT_EQ(sim::NumberIn("8KiB"), 8'192);
+  EXPECT_EQ(sim::NumberIn("open 300/s"), 300);
+  EXPECT_EQ(sim::NumberIn("150ms..300ms"), 150'000'000);
+  for (const char* word : {"lsm", "n1", "hdd-7200", "unlimited", ""}) {
+    EXPECT_EQ(sim::NumberIn(word), std::nullopt) << word;
+  }
+}
+
 std::string TestedIn(const std::vector<std::string>& files,
                      std::uint64_t kinds_fired = 0) {
   std::vector<sim::DesignCell> cells;
@@ -115,23 +125,14 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
       run.dead = dead;
       run.defect = defect;
       run.unmet = defect + dead;
-      run.client_decides = !dead.empty();
+      run.timeline = {5, {1, 2}, {3, 4}, {{dead, 6, 7}}};
+      run.digest = ~std::uint64_t{0};
       run.ends_in_outage = !defect.empty();
       run.reads_blocked = dead != defect;
       run.unmeasured = dead == defect;
       const auto back = sim::DecodeComparedRun(sim::EncodeComparedRun(run));
       ASSERT_TRUE(back.ok()) << back.status();
-      EXPECT_EQ(back->seed, run.seed);
-      EXPECT_EQ(back->digest, run.digest);
-      EXPECT_EQ(back->dead, dead);
-      EXPECT_EQ(back->defect, defect);
-      EXPECT_EQ(back->unmet, run.unmet);
-      EXPECT_EQ(back->client_decides, run.client_decides);
-      EXPECT_EQ(back->ends_in_outage, run.ends_in_outage);
-      EXPECT_EQ(back->reads_blocked, run.reads_blocked);
-      EXPECT_EQ(back->unmeasured, run.unmeasured);
-      EXPECT_EQ(back->values, run.values);
-      EXPECT_EQ(back->guarantees, run.guarantees);
+      EXPECT_TRUE(*back == run);
     }
   }
 }

@@ -1,5 +1,5 @@
-"""wringer compare: equal arguments give equal output, and the stored comparisons
-(scenarios/questions) still favour the same designs.
+"""wringer compare: what it measures, what it excludes, and what it prints.
+questions_test.py tests the stored comparisons.
 
 Usage: compare_test.py PATH_OF_WRINGER SOURCE_DIR
 """
@@ -30,6 +30,10 @@ def median(cell, measure):
     return values[(len(values) - 1) // 2]
 
 
+def row(data, title):
+    return next(one for one in data["rows"] if one["title"] == title)
+
+
 class FormerMistakes(test_util.InScratch):
     """Comparisons that once gave a wrong or incomplete answer."""
 
@@ -51,25 +55,25 @@ workload.pace = "closed 20ms"
         return ('faults.timeline = [{ id = "f", at = "500ms", do = "crash", '
                 f'node = "{node}", for = "{length}" }}]')
 
-    def test_reads_that_were_never_issued_get_a_note(self):
-        lines = ['replication.primary_backup.ack = "sync"', self.crash("n2", "400ms")]
-        axis = "--axis", "storage.engine=memory"
-        self.assertIn("read availability may be overstated", self.answer(lines, *axis))
-        self.assertNotIn("read availability may be overstated", self.answer(lines[:1], *axis))
+    def test_reads_that_were_never_issued_have_no_availability(self):
+        lines = ['workload.levels.read = "leader"', self.crash("n2", "400ms")]
+        text = self.answer(lines, "--axis", "replication.primary_backup.ack=async,sync", "-v")
+        self.assertIn("read availability (worst) 100 % - ", text)
+        self.assertIn("Read availability is unknown for sync", text)
 
     def test_a_fault_that_is_longer_than_the_load_waives_no_outage(self):
         self.assertIn("No design meets",
-                      self.answer([self.crash("n3", "1h")], *self.ACK, seconds=10))
+                      self.answer([self.crash("n3", "1h")], *self.ACK, "--set", "workload.levels.read=strong",
+                                  "--best", "throughput", seconds=10))
 
     def test_the_answer_says_what_one_dead_node_stops(self):
-        self.assertIn("may stop serving reads", self.answer([], *self.ACK))
-        quorum = ['replication = { model = "quorum", quorum.r = 3 }']
-        self.assertIn("may stop accepting writes", self.answer(quorum, *self.SYNC))
+        self.assertIn("sync may stop accepting writes while one node is down",
+                      self.answer([], "--axis", "replication.primary_backup.ack=semi-sync,sync"))
 
     def test_a_recommended_design_is_not_refused_too(self):
         text = self.answer(['replication.model = "raft"', self.crash("n3", "2s..3s"),
-                            'expect.availability = { min = "90%", window = "1s", outside_faults = true }'], *self.SYNC, seconds=4)
-        self.assertIn("For every, [expect] was not checked in", text)
+                            'expect.availability = { min = "90%", window = "1s", outside_faults = true }'], *self.SYNC, "-v", seconds=4)
+        self.assertRegex(text, r"\[expect\] \? \d of 6")
         self.assertNotIn("every: did not meet", text)
 
     def test_a_year_needs_a_failover(self):
@@ -83,7 +87,7 @@ workload.pace = "closed 20ms"
         never = self.crash("n3", "1s").replace(
             'at = "500ms"', 'when = { event = "leader-changed", count = 9 }')
         self.assertIn("the designs cannot be ranked", self.answer([never], *self.ACK))
-        self.assertIn("Not tested: a crash", self.answer([never.replace("do =", "optional = true, do =")], *self.ACK))
+        self.assertIn("Not tested: a crash", self.answer([never.replace("do =", "optional = true, do =")], *self.ACK, "-v"))
 
     def test_a_step_that_a_design_cannot_have_is_an_error(self):
         done, _ = compare("scenarios/first.toml", "--axis", "replication.model=raft,quorum",
@@ -94,13 +98,13 @@ workload.pace = "closed 20ms"
     def test_a_crash_of_a_node_that_is_down_was_not_tried(self):
         faults = ('faults.timeline = [{ at = "400ms", do = "power-loss", node = "n3", for = "1s" }, '
                   '{ at = "500ms", do = "crash", node = "n3", for = "100ms" }]')
-        self.assertIn("Not tested: a crash, a network partition", self.answer([faults], *self.ACK))
+        self.assertIn("Not tested: a crash, a network partition", self.answer([faults], *self.ACK, "-v"))
 
     def test_a_load_that_only_one_design_can_run_keeps_the_other_answers(self):
         text = self.answer([], "--axis", "replication.model=quorum,raft",
-                           "--axis", "workload.mix.cas=0,1")
-        self.assertIn("only raft can run", text)
-        self.assertNotIn(" falls ", text)
+                           "--axis", "workload.mix.cas=0,1", "--best", "throughput")
+        self.assertIn("Cannot run quorum, cas 1", text)
+        self.assertIn("cas 1: raft. No other design", text)
 
 
 class Command(test_util.InScratch):
@@ -116,7 +120,7 @@ class Command(test_util.InScratch):
         _, data = compare(self.tiny, "--axis", "wal.delay=100us,50ms", "--seeds", "1",
                           "--set", "expect.latency.p99=20ms")
         self.assertEqual([cell["eligible"] for cell in data["cells"]], [True, False])
-        self.assertEqual([cell["missed"] for cell in data["cells"]], ["", "[expect]"])
+        self.assertEqual(row(data, "[expect]")["failed"], [False, True])
 
     def test_a_design_whose_disks_fill_just_before_the_end_is_refused(self):
         _, data = compare("tests/testdata/cases/disks-fill-up.toml", "--seeds", "1",
@@ -159,6 +163,8 @@ class Command(test_util.InScratch):
                             (["--axis", "storage.engine"], "invalid axis"),
                             ([*self.AXIS, *self.AXIS[:2]], "duplicate axis"),
                             ([*self.AXIS, "--set", "deployment.password=p"], "no effect"),
+                            (["--axis", "replication.model=raft,quorum", "--set",
+                              'faults.timeline.a={at="1ms",do="crash",node="leader"}'], '"a" cannot happen in quorum'),
                             ([*self.AXIS, "--best", "speed"], "write_p99"),
                             ([*self.AXIS, "--where", "speed<1"], "write_p99")]:
             done = test_util.wringer("compare", self.tiny, *args)
@@ -176,11 +182,11 @@ class Command(test_util.InScratch):
 
     def test_a_guarantee_that_no_run_tested_is_not_said_to_hold(self):
         words = ["compare", self.write("reads.toml", test_util.READ_ONLY),
-                 "--axis", "storage.engine=lsm,btree", "--seeds", "2"]
+                 "--axis", "storage.engine=lsm,btree", "--seeds", "2", "-v"]
         done = test_util.wringer(*words)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertNotIn("Held in", done.stdout)
-        self.assertNotIn("acknowledged writes lost", done.stdout)
+        self.assertNotIn("✓", done.stdout)
+        self.assertNotIn("lost writes", done.stdout)
         self.assertRegex(done.stdout, r"Not checked in any run:\s+durability")
         data = json.loads(test_util.wringer(*words, "--json").stdout)
         self.assertEqual(set(data["cells"][0]["guarantees"].values()), {".."})
@@ -188,7 +194,7 @@ class Command(test_util.InScratch):
     def test_an_axis_without_effect_is_named(self):
         done, data = compare(self.tiny, *self.AXIS, "--axis", "storage.lsm.bloom_bits=0,10")
         self.assertEqual(done.stderr.count("these options have no effect"), 1, done.stderr)
-        self.assertEqual([note.split()[0] for note in data["notes"] if "had no effect in these runs" in note],
+        self.assertEqual([note.split()[0] for note in data["warnings"] if "had no effect in these runs" in note],
                          ["storage.lsm.bloom_bits"])
 
     def test_scans_count_in_the_throughput(self):
@@ -198,41 +204,29 @@ class Command(test_util.InScratch):
         self.assertGreater(median(data["cells"][0], "throughput"), 0)
 
     def test_a_need_excludes_what_breaks_it(self):
-        _, data = compare(self.tiny, *self.AXIS, "--where", "write_p50<1ns")
+        _, data = compare(self.tiny, *self.AXIS, "--where", "write_p50<1ns", "--best", "throughput")
         self.assertEqual(data["head"], "No design meets the requirements.")
 
 
-class Advice(unittest.TestCase):
-    """What the answer recommends, and the sentence beside it."""
+class Brevity(test_util.InScratch):
+    def test_a_default_comparison_is_short_and_recommends_nothing(self):
+        engines = "--axis", "storage.engine=memory,btree,lsm"
+        for args in (["scenarios/questions/async-or-sync.toml"], [self.tiny, *engines],
+                     [self.tiny, *engines, "--axis", "workload.clients=1,2,4,8"]):
+            text = test_util.wringer("compare", *args, "--seeds", "2").stdout
+            self.assertLessEqual(text.count("\n"), 25, text)
+            self.assertIn("bottleneck", text)
+            self.assertNotIn("Recommended", text)
 
-    def answer(self, name, *args):
-        done, data = compare(f"scenarios/questions/{name}.toml", *args)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return data
+    def test_a_design_that_may_lose_writes_is_named(self):
+        _, data = compare(self.tiny, "--seeds", "6", "--axis", "wal.sync=group,none", "--best", "write_p50")
+        self.assertEqual(data["head"], "Recommended: none, by write_p50.")
+        self.assertRegex(data["risks"][0], "^none may lose acknowledged writes .*a power loss")
 
-    def test_what_a_power_loss_takes_is_not_recommended_without_a_power_loss(self):
-        data = self.answer("group-commit", "--seeds", "6")
-        self.assertRegex(data["head"], "^Recommended: group. It may lose .* after a disk failure. (Trade-off.*)?Not tested: a crash")
-        self.assertRegex(data["riskier"][0], "^interval may lose .* after a power loss")
-        self.assertIn("a power loss", data["tested"][-1])
-
-    def test_clusters_that_stay_dead_are_out(self):
-        data = self.answer("three-or-five", "--seeds", "6")
-        self.assertRegex(data["head"], "^Recommended: nodes 5. No other design meets the requirements.")
-        self.assertIn("did not recover in 6 of 6 runs", data["refused"][0])
-
-    def test_quorums_without_overlap_are_out(self):
-        data = self.answer("quorum-sizes", "--seeds", "6")
-        recommended = data["head"].split(".")[0]
-        for weak in ("r 1, w 1", "r 1, w 2", "r 2, w 1"):
-            self.assertNotIn(weak, recommended)
-            design = next(c for c in data["cells"] if c["name"] == weak)
-            self.assertIn("R + W <= N", design["risk"])
-
-    def test_a_load_is_not_a_design(self):
-        data = self.answer("recovery-time", "--seeds", "1",
-                           "--axis", "workload.keys.count=1000,10000")
-        self.assertRegex(data["head"], "^This compares loads, not designs.")
+    def test_options_that_an_axis_uses_get_no_warning(self):
+        done, _ = compare(self.write("lsm.toml", test_util.TINY + "[storage.lsm]\nbloom_bits = 8\n"), "--seeds", "1",
+                          "--axis", "storage.engine=btree,lsm", "--axis", "storage.lsm.cache=1MiB,2MiB")
+        self.assertEqual(done.stderr, "")
 
     def test_shipped_questions_have_enough_seeds(self):
         for path in sorted(pathlib.Path(test_util.SOURCE).glob("scenarios/questions/*.toml")):
@@ -264,7 +258,7 @@ class Cases(test_util.InScratch):
 
     def test_a_design_that_lost_writes_is_out_although_another_need_is_given(self):
         path = "scenarios/questions/async-or-sync.toml"
-        _, data = compare(path, "--seeds", "6", "--where", "write_p50<1s")
+        _, data = compare(path, "--seeds", "6", "--where", "write_p50<1s", "--best", "write_p50")
         self.assertEqual(data["needs"], ["lost_acks==0", "write_p50<1s"])
         self.assertIn("async: acknowledged writes were lost in 6 of 6 runs", data["refused"])
         self.assertNotIn("async", data["head"].split(".")[0].replace("semi-sync", ""))
@@ -314,12 +308,6 @@ class Cases(test_util.InScratch):
                 "--axis", "replication.primary_backup.failover=none,fenced")
             self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True])
             self.assertIn("none: did not recover", data["refused"][0])
-
-    def test_an_unsynced_wal_is_riskier_although_both_designs_may_lose_writes(self):
-        _, data = compare(self.tiny, "--seeds", "1", "--axis", "wal.sync=none,group",
-                          "--set", "replication.primary_backup.ack=async")
-        self.assertRegex(data["head"], "^Recommended: group")
-        self.assertRegex(data["riskier"][0], "^none .* a power loss")
 
     def test_stale_scans_are_stale_reads(self):
         for need in ("linearizable", "stale_reads==0"):
@@ -374,7 +362,7 @@ class Cases(test_util.InScratch):
         _, data = compare(*args)
         self.assertEqual([max(cell["values"]["lost_acks"]) > 0 for cell in data["cells"]], [True, False])
         # The printed command shows these losses.
-        command = re.search(r" (run .* --seed 1)\n", test_util.wringer("compare", *args).stdout)
+        command = re.search(r" (run .* --seed 1)\n", test_util.wringer("compare", *args, "-v").stdout)
         shown = test_util.wringer(*shlex.split(command[1]), "--no-keep").stdout
         self.assertRegex(shown, rf"writes lost +{data['cells'][0]['values']['lost_acks'][0]} of ")
         # So does a guarantee of [expect] that is broken only after the load.
@@ -384,19 +372,18 @@ class Cases(test_util.InScratch):
     def test_raft_with_two_voters_is_riskier(self):
         _, data = compare(self.tiny, "--seeds", "1", "--set", "replication.model=raft",
                           "--set", "run.length=1s", "--axis", "cluster.nodes=2,3")
-        self.assertRegex(data["head"], "^Recommended: nodes 3")
-        self.assertRegex(data["riskier"][0], "^nodes 2 may stay down permanently")
+        self.assertRegex(data["risks"][0], "^nodes 2 .*may stop accepting writes")
 
     def test_a_design_that_no_fault_hit_does_not_win_without_a_remark(self):
         _, data = compare(self.tiny, "--seeds", "6", "--set", "run.length=600ms", "--best", "write_availability",
                           "--set", 'faults.timeline.a={at="400ms",do="crash",node="leader",for="100ms",optional=true}',
                           "--axis", "replication.model=raft,quorum")
-        self.assertIn("The faults had no effect on quorum", data["head"])
+        self.assertIn("The faults had no effect on quorum.", data["warnings"])
 
     def test_a_measure_without_values_rules_out_no_design(self):
         _, data = compare(self.tiny, "--seeds", "1", "--best", "scan_p99",
                           "--axis", "storage.engine=btree,lsm")
-        self.assertRegex(data["head"], "^No run produced the metrics")
+        self.assertRegex(data["head"], "^No run measured the metrics")
 
     def test_a_late_failover_with_drifting_clocks_makes_no_design_dead(self):
         _, data = compare(
@@ -408,7 +395,7 @@ class Cases(test_util.InScratch):
 
     def test_a_broken_lock_is_out(self):
         done, data = compare("scenarios/gallery/lock-without-fencing.toml", "--seeds", "1",
-                             "--axis", "workload.fencing=false,true")
+                             "--axis", "workload.fencing=false,true", "--best", "throughput")
         self.assertRegex(data["head"], "^Recommended: fencing. No other design")
         self.assertIn("lock fencing was violated", data["refused"][0])
         self.assertEqual(done.returncode, 0, "it is no defect")
@@ -426,7 +413,7 @@ class Cases(test_util.InScratch):
                 "--set", "run.length=2s", "--set", "replication.model=raft",
                 "--set", "workload.route=random", "--set", "workload.keys.count=4",
                 "--axis", "workload.levels.read=local,strong")
-            self.assertEqual([cell["missed"] for cell in data["cells"]], ["[expect]", ""], expect)
+            self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True], expect)
             self.assertEqual(done.returncode, 0)
 
     def test_late_convergence_is_a_missed_limit_and_no_defect(self):
@@ -436,7 +423,7 @@ class Cases(test_util.InScratch):
             "--set", "workload.keys.count=2000",
             "--set", 'faults.timeline.f={at="50ms",do="crash",node="n2",for="140ms"}',
             "--axis", "replication.quorum.anti_entropy=10s,200ms")
-        self.assertEqual([cell["missed"] for cell in data["cells"]], ["[expect]", ""])
+        self.assertEqual([cell["eligible"] for cell in data["cells"]], [False, True])
         self.assertEqual(done.returncode, 0)
 
     def test_transactions_do_not_hide_a_dead_group(self):
@@ -470,36 +457,6 @@ class Cases(test_util.InScratch):
             "--axis", "cluster.nodes=2,3")
         self.assertIn("did not recover", " ".join(data["refused"]))
 
-    def test_a_power_loss_shows_what_the_design_already_said(self):
-        text = pathlib.Path(test_util.SOURCE, "scenarios/questions/group-commit.toml").read_text()
-        power = """[faults]
-timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = "100ms" } ]
-
-[matrix]"""
-        path = self.write("power.toml", text.replace("[matrix]", power))
-        _, data = compare(path, "--seeds", "6")
-        self.assertRegex(data["head"], "^Recommended: group")
-        self.assertRegex(" ".join(data["refused"]), "interval: acknowledged writes were lost in")
-
-    def test_a_time_limit_of_the_clients_is_no_failover(self):
-        path = self.write("failover.toml", FAILOVER)
-        _, data = compare(path)
-        self.assertIn("the client timeout may hide one", data["head"])
-        self.assertIn("workload.timeout", " ".join(data["notes"]))
-        # Clients that ask again soon show the election.
-        _, data = compare(path, "--set", "workload.timeout=50ms",
-                          "--set", "workload.retries=30")
-        self.assertRegex(data["head"], r"^No recommendation .* without pauses: election 150ms..300ms")
-        _, data = compare(path, "--set", "workload.timeout=50ms", "--set", "workload.retries=30", "--set",
-                          'faults.timeline.p={at="2500ms",do="pause",node="leader",for="50ms"}')
-        self.assertRegex(data["head"], r"^Recommended: election 150ms..300ms\. Not tested")
-        for harmless in ('do="pause",node="c1",for="50ms"', 'do="pause",node="leader",for="1us"',
-                         'do="pause",node="followers",for="50ms"',
-                         'do="slow-disk",node="leader",factor=2,for="1ms"'):
-            _, data = compare(path, "--set", "workload.timeout=50ms", "--set", "workload.retries=30", "--set",
-                              f'faults.timeline.p={{at="2500ms",{harmless}}}')
-            self.assertIn("without pauses", data["head"])
-
     def test_calls_that_pile_up_during_start_up_do_not_count(self):
         _, data = compare(
             self.tiny, "--seeds", "1", "--axis", "replication.raft.election=150ms..300ms,3s..4s",
@@ -526,16 +483,6 @@ workload = { clients = 3, pace = "closed 1ms" }
         _, data = compare(path, "--seeds", "6", "--axis", "replication.primary_backup.ack=async")
         self.assertGreater(min(data["cells"][0]["values"]["write_availability"]), 950_000)
 
-    def test_four_raft_nodes_are_not_recommended(self):
-        args = [self.write("nodes.toml", FAILOVER), "--axis", "cluster.nodes=3,4,5",
-                "--best", "write_availability,syncs", "--set", "workload.timeout=200ms",
-                "--set", "workload.pace=closed 20ms"]
-        for seed in ("1", "101"):
-            _, data = compare(*args, "--first-seed", seed)
-            self.assertRegex(data["head"], r"^Recommended: nodes 3\.")
-            self.assertNotIn("nodes 4", [answer["cell"] for answer in data["answers"]])
-        self.assertRegex(compare(*args, "--a-year", RATES)[1]["head"], r"^Recommended: nodes 5\.")
-
     def test_fast_clients_do_not_hide_a_slow_one(self):
         _, data = compare(
             self.tiny, "--seeds", "1", "--axis", "storage.engine=memory", "--set", "run.length=3s",
@@ -543,13 +490,6 @@ workload = { clients = 3, pace = "closed 1ms" }
             'faults.timeline.s={at="0s",do="link",from="c1",to="all",delay="150ms",for="3s"}')
         self.assertGreater(median(data["cells"][0], "write_p99"), 150e6)
         self.assertLess(median(data["cells"][0], "write_p50"), 20e6)
-
-    def test_clients_are_fastest_in_the_region_of_the_leader(self):
-        _, data = compare("scenarios/questions/leader-region.toml", "--seeds", "1",
-                          "--set", "run.length=3s")
-        for region, cell in enumerate(data["cells"], 1):
-            writes = [median(cell, f"write_region{n}") for n in (1, 2, 3)]
-            self.assertEqual(writes.index(min(writes)) + 1, region, cell["name"])
 
     def test_a_year_is_added_up_from_rates(self):
         path = "scenarios/questions/nines-a-year.toml"
@@ -564,18 +504,11 @@ workload = { clients = 3, pace = "closed 1ms" }
         self.assertIn("\"repair\" is missing", done.stderr)
 
 
-class EngineersAdvice(unittest.TestCase):
-    """Anomalies and downtime decide before speed, and the figures are steady."""
-
-    def test_an_anomaly_outweighs_latency(self):
+class Estimates(unittest.TestCase):
+    def test_write_skew_is_a_risk_although_no_run_showed_it(self):
         _, data = compare("scenarios/questions/isolation.toml", "--seeds", "1",
-                          "--set", "workload.mix.multi=1", "--set", "run.length=1s")
-        self.assertRegex(data["head"], "^Recommended: serializable")
-        self.assertRegex(data["riskier"][0], "^snapshot .*write skew")
-
-    def test_downtime_outweighs_a_risk_that_needs_an_operator(self):
-        _, data = compare("scenarios/questions/second-region.toml", "--seeds", "1", "--a-year", RATES)
-        self.assertRegex(data["head"], "^Recommended: semi-sync.*an operator command.* h with sync")
+                          "--set", "workload.mix.multi=1", "--set", "run.length=300ms")
+        self.assertRegex(" ".join(data["risks"]), "snapshot .*write skew")
 
     def test_a_witness_leaves_one_copy_only_while_a_node_is_down(self):
         _, data = compare("scenarios/questions/nines-a-year.toml", "--seeds", "1", "--a-year", RATES,
@@ -588,100 +521,97 @@ class EngineersAdvice(unittest.TestCase):
         self.assertAlmostEqual(median(*cells.values(), "throughput"), 32000, delta=2000)
 
 
-class Questions(unittest.TestCase):
-    def test_overload_protection_keeps_writes_near_the_capacity(self):
-        # The leader can do about 540 writes a second.
-        cells = question("overload", "--seeds", "1", "--set", "run.length=3s",
-                         "--set", "workload.changes=[]", "--set", "workload.pace=open 1000/s")
-        self.assertGreater(median(cells["protection"], "throughput"), 400)
-        self.assertLess(median(cells["no protection"], "throughput"), 250)
+ONE_NODE = """name = "one node"
+defaults = "wringerd"
+run.length = "200ms"
+cluster.nodes = 1
+storage = { scrub = "0B", btree.cache = "64KiB", lsm.cache = "64KiB" }
+disk.page_cache = "64KiB"
+[workload]
+clients = 1
+keys.count = 64
+values = "500B"
+mix = { put = 1 }
+pace = "closed 0ms"
+final_reads = false
+"""
+UNCACHED = "workload.keys.count=2000", "workload.preload=true"
 
-    def test_an_lsm_writes_less_than_a_btree(self):
-        cells = question("btree-or-lsm", "--seeds", "1")
-        for cost in "disk_written", "write_amplification":
-            self.assertLess(median(cells["lsm"], cost),
-                            median(cells["btree"], cost))
-        # The log alone writes every value once, so the total is more.
-        self.assertGreater(median(cells["lsm"], "write_amplification"), 1000)
-        # The data alone needs this: 20,000 values of 100 bytes.
-        self.assertGreater(median(cells["btree"], "disk_used"), 2_000_000)
 
-    def test_scans_of_a_btree_read_less(self):
-        cells = question("btree-or-lsm-scans", "--seeds", "1")
-        self.assertGreater(median(cells["lsm"], "device_read"),
-                           1.5 * median(cells["btree"], "device_read"))
-        self.assertGreater(median(cells["btree"], "scan_p50"), 0)
+class Measurements(test_util.InScratch):
+    """Each answer is known by construction."""
 
-    def test_only_async_loses_acknowledged_writes(self):
-        cells = question("async-or-sync", "--seeds", "3")
-        self.assertGreater(median(cells["async"], "lost_acks"), 0)
-        self.assertEqual(max(cells["semi-sync"]["values"]["lost_acks"]), 0)
-        self.assertEqual(max(cells["sync"]["values"]["lost_acks"]), 0)
-        self.assertLess(median(cells["async"], "write_p50"),
-                        median(cells["sync"], "write_p50"))
+    def cells(self, axis, *settings, text=ONE_NODE):
+        done, data = compare(self.write("m.toml", text), "--seeds", "1", "--axis", axis,
+                             *(f"--set={one}" for one in settings))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return [dict(cell["figures"], bottleneck=cell["bottleneck"], command=cell["command"])
+                for cell in data["cells"]]
 
-    def test_direct_io_loses_read_ahead_unless_the_engine_reads_ahead(self):
-        cells = question("direct-io", "--seeds", "1")
-        rebuilt = {name: median(cell, "convergence_time") for name, cell in cells.items()}
-        page_cache = rebuilt["no direct_io, read_ahead 0B"]
-        self.assertGreater(rebuilt["direct_io, read_ahead 0B"], 3 * page_cache)
-        self.assertLess(3 * rebuilt["direct_io, read_ahead 256KiB"],
-                        rebuilt["direct_io, read_ahead 0B"])
-        # Random reads do not profit from read-ahead.
-        reads = [median(cell, "read_p50") for cell in cells.values()]
-        self.assertLess(max(reads), 1.2 * min(reads))
+    def test_blind_writes_of_an_lsm_read_nothing(self):
+        text = ONE_NODE.replace('defaults = "wringerd"\n', "")
+        small = *UNCACHED, "storage.lsm.memtable=512KiB", "run.length=50ms"
+        tuned, = self.cells("storage.engine=lsm", *small, text=text)
+        checked, = self.cells("storage.engine=lsm", *small, "cluster.server_tuning=false", text=text)
+        self.assertIn("cluster.server_tuning=true", tuned["command"])
+        self.assertEqual(tuned["device_read"], 0)
+        self.assertGreater(checked["device_read"], 0)
 
-    def test_group_commit_saves_syncs_and_serves_more(self):
-        cells = question("group-commit", "--seeds", "2")
-        self.assertLess(median(cells["group"], "syncs"),
-                        median(cells["every"], "syncs") / 2)
-        self.assertGreater(median(cells["group"], "throughput"),
-                           median(cells["every"], "throughput"))
+    def test_idle_time_after_the_last_operation_does_not_count(self):
+        for cell in self.cells("disk.device=nvme-datacenter,sata-ssd", "run.length=5s", "workload.operations=300"):
+            # Little's law, with one client.
+            self.assertAlmostEqual(cell["throughput"] * cell["write_mean"] / 1e9, 1, delta=0.02)
+        self.assertEqual(cell["bottleneck"], "syncs_busy")
 
-    def test_a_partition_stops_sync_longest_and_a_quorum_never(self):
-        cells = question("slow-zone", "--seeds", "3")
-        outages = {name: cell["values"]["write_outage"]
-                   for name, cell in cells.items()}
-        # Raft elects a new leader only if the old one was cut off.
-        self.assertLess(max(outages["quorum"]), max(outages["raft"]) / 4)
-        self.assertLess(max(outages["raft"]), min(outages["primary_backup"]) / 2)
+    def test_utilization_is_the_rate_times_the_service_time(self):
+        light, heavy = self.cells("workload.pace=open 300/s,open 950/s", "cpu.apply=1ms",
+                                  "workload.clients=16", "run.length=1s")
+        for cell in light, heavy:
+            self.assertAlmostEqual(cell["cpu_busy"] / (cell["throughput"] * 1000), 1, delta=0.05)
+        self.assertEqual((light["bottleneck"], heavy["bottleneck"]), ("", "cpu_busy"))
 
-    def test_a_lease_saves_messages_and_trusts_clocks(self):
-        cells = question("lease-clocks", "--seeds", "2")
-        self.assertLess(median(cells["lease"], "read_p50"),
-                        median(cells["strong"], "read_p50") * 0.7)
-        self.assertGreater(max(cells["lease"]["values"]["stale_reads"]), 0)
-        self.assertEqual(max(cells["strong"]["values"]["stale_reads"]), 0)
+    def test_a_saturated_resource_is_the_bottleneck(self):
+        reads = *UNCACHED, "workload.mix.put=0", "workload.mix.get=1", "workload.clients=64"
+        for expected, settings in (("network_busy", ["network.bandwidth=1Mbit/s"]),
+                                   ("disk_busy", ["disk.device=hdd-7200"]),
+                                   ("engine_writes_busy", [*UNCACHED, "workload.clients=32"]),
+                                   ("engine_reads_busy", [*reads, "cluster.server_tuning=false"])):
+            cell, = self.cells("storage.engine=btree", *settings)
+            self.assertEqual(cell["bottleneck"], expected, cell)
 
-    def test_last_writer_wins_loses_writes_to_a_fast_clock(self):
-        cells = question("last-writer-wins", "--seeds", "2")
-        self.assertGreater(median(cells["lww"], "lost_acks"), 0)
-        self.assertEqual(max(cells["abd"]["values"]["lost_acks"]), 0)
-        self.assertLess(median(cells["lww"], "messages"),
-                        median(cells["abd"], "messages"))
+    def test_an_uncached_read_is_one_request(self):
+        cell, = self.cells("storage.engine=btree", *UNCACHED, "workload.mix.put=0", "workload.mix.get=1",
+                           "disk.device=cloud-volume")
+        self.assertAlmostEqual(cell["disk_requests"], 1000, delta=200)
+        self.assertAlmostEqual(cell["disk_read_speed"] / (cell["device_read"] * cell["throughput"]), 1.4, delta=0.3)
+        self.assertLess(cell["cache_hits"], 800_000)
 
-    def test_recovery_takes_longer_for_an_engine_that_reads_all_its_data(self):
-        cells = question("recovery-time", "--seeds", "1")
-        outage = {name: median(cell, "write_outage")
-                  for name, cell in cells.items()}
-        self.assertGreater(outage["memory, count 50000"],
-                           3 * outage["memory, count 1000"])
-        self.assertGreater(outage["memory, count 50000"],
-                           2 * outage["lsm, count 50000"])
+    def test_the_log_and_the_engine_share_the_bytes_written(self):
+        cell, = self.cells("storage.engine=lsm", "storage.lsm.memtable=64KiB", "wal.prefill=0B", "workload.keys.count=5000")
+        self.assertAlmostEqual(cell["log_amplification"], 1200, delta=200)
+        self.assertGreater(cell["engine_amplification"], 800)
 
-    def test_below_a_replicated_log_a_damaged_database_is_restored(self):
-        cells = question("journal", "--seeds", "6")
-        for cell in cells.values():
-            self.assertEqual(max(cell["values"]["lost_acks"]), 0)
-            self.assertEqual(cell["defects"], {})
-        self.assertLess(median(cells["full"], "write_p50"),
-                        median(cells["off"], "write_p50") * 1.1)
+    def test_an_election_takes_about_its_timeout(self):
+        fast, slow = self.cells("replication.raft.election=150ms..300ms,400ms..600ms", text=FAILOVER)
+        self.assertAlmostEqual(fast["election_time"], 200e6, delta=110e6)
+        self.assertAlmostEqual(slow["election_time"], 480e6, delta=130e6)
 
-    def test_each_node_more_costs_a_leader_throughput(self):
-        cells = question("leader-bottleneck", "--seeds", "1")
-        rates = [median(cells[f"nodes {n}"], "throughput") for n in (3, 5, 7, 9)]
-        self.assertEqual(rates, sorted(rates, reverse=True))
-        self.assertGreater(rates[0], 3 * rates[3])
+    def test_catching_up_takes_as_long_as_the_missed_bytes_need(self):
+        # 1 s of writes is 1 MB, which takes 0.2 s and 0.8 s.
+        fast, slow = self.cells(
+            "network.bandwidth=40Mbit/s,10Mbit/s", "cluster.nodes=3", "run.length=3s", "workload.values=5000B",
+            "workload.pace=open 200/s", "workload.clients=8",
+            'faults.timeline.a={at="500ms",do="crash",node="follower",for="1s"}')
+        self.assertAlmostEqual(slow["catch_up_time"] - fast["catch_up_time"], 600e6, delta=250e6)
+
+    def test_the_timeline_has_a_gap_during_an_outage(self):
+        _, data = compare(self.write("f.toml", FAILOVER), "--seeds", "1")
+        timeline, = data["cells"][1]["timelines"]
+        fault, = timeline["faults"]
+        first = fault["from_ns"] // timeline["period_ns"]
+        self.assertGreater(timeline["writes"][first - 1], 0)
+        self.assertEqual(timeline["writes"][first + 2:first + 8], [0] * 6)
+        self.assertEqual((data["curve_axis"], data["cells"][1]["position"]), (0, 400e6))
 
 
 if __name__ == "__main__":

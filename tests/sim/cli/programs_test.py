@@ -214,7 +214,7 @@ class Failures(WithPrograms):
 
     def test_compare_runs_variants_under_equal_faults(self):
         said = self.call(0, "compare", POWER, "--axis", "variant=everysec,always", "--seeds", "1", "--json")
-        self.assertEqual(json.loads(said)["front"], [1])
+        self.assertEqual([cell["eligible"] for cell in json.loads(said)["cells"]], [False, True])
 
 
 class Clients(WithPrograms):

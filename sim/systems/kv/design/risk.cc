@@ -1,10 +1,7 @@
 #include "sim/systems/kv/design/risk.h"
 
-#include <iterator>
-#include <limits>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sim/systems/kv/design/design.h"
@@ -87,81 +84,6 @@ bool ForgetsInAPartition(const Scenario& s) {
           s.workload.levels.write.kind == WriteLevelSpec::Kind::kAny);
 }
 
-// A setting that makes a loss more likely or larger.
-struct Weakness {
-  // Greater is worse; 0: the design does not have this weakness.
-  std::int64_t size = 0;
-  std::string text{};
-};
-constexpr std::int64_t kWorst = std::numeric_limits<std::int64_t>::max();
-
-Weakness WeakIf(bool has, const char* text) { return {has ? 1 : 0, text}; }
-
-// A weakness that grows when `time` gets shorter.
-Weakness WeakAfter(bool has, const char* text, Nanos time) {
-  return {has ? kWorst - 1 - time : 0, absl::StrCat(text, DurationText(time))};
-}
-
-Weakness LateSync(const Scenario& s) {
-  if (SyncsBeforeAck(Kv(s).wal)) {
-    return WeakIf(AsksForMemory(s.workload.levels.write),
-                  "acknowledges writes before it syncs them");
-  }
-  if (Kv(s).wal.sync == SyncPolicy::kNone ||
-      !SyncsAtIntervals(Kv(s).storage, DesignOf(s).facts().has_log)) {
-    return {kWorst,
-            "does not sync its WAL, so a power loss may lose many writes"};
-  }
-  return {2 + Kv(s).wal.delay, absl::StrCat("syncs its WAL only every ",
-                                            DurationText(Kv(s).wal.delay))};
-}
-
-// Returns the same kinds of weaknesses, in the same order, for every design.
-std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
-  const Design& design = DesignOf(s);
-  const WriteLevelSpec& write = s.workload.levels.write;
-  const PrimaryBackupOptions& pb = Kv(s).replication.primary_backup;
-  const QuorumOptions& quorum = Kv(s).replication.quorum;
-  const bool leaderless = !design.facts().has_log;
-  const bool lowers = design.LowersCopies(s);
-  const bool alone = AcknowledgesAlone(write) ||
-                     (!lowers && design.CopiesWhenAcknowledged(s) <= 1);
-  const bool cached =
-      Kv(s).replication.model == ReplicationModel::kPrimaryBackup &&
-      pb.acked_by == AckedBy::kRemoteWrite;
-  const bool fears_partitions =
-      (risk.loses & BitOf(FaultClass::kPartition)) != 0;
-  return {
-      LateSync(s),
-      WeakIf(write.kind == WriteLevelSpec::Kind::kMem,
-             "acknowledges writes that are only in process memory"),
-      WeakIf(!KeepsDurableWrites(Kv(s).storage, !leaderless),
-             "has a storage engine that may lose writes on power loss"),
-      alone ? Weakness{kWorst, "acknowledges writes that only one node has"}
-            : WeakAfter(lowers, "stops waiting for a backup after ",
-                        pb.degrade_after),
-      // If `alone` is true, the previous entry has the text; do not repeat it.
-      WeakIf(alone || cached,
-             alone ? "" : "counts copies that the backups have not synced"),
-      WeakIf(fears_partitions && !design.GuaranteesForOracles(s).one_leader,
-             "may have two primaries at once"),
-      WeakIf(
-          HasClockVersions(s) && !design.GuaranteesOfCopies(s).keeps_concurrent,
-          "resolves conflicting writes by timestamp"),
-      WeakAfter(leaderless &&
-                    (quorum.sloppy || write.kind == WriteLevelSpec::Kind::kAny),
-                "counts hints as copies but drops them after ",
-                quorum.hint_ttl),
-      WeakAfter(DropsTombstones(s), "drops tombstones after ", quorum.gc_grace),
-      // A voter that has lost its disk may not vote, and one of two voters is
-      // no majority.
-      WeakIf(design.facts().votes && design.CopiesOfAKey(s) == 2 &&
-                 design.WitnessOf(s) == kNoNode,
-             "may stay down permanently if one node loses its disk"),
-      WeakIf(risk.one_stops, ""),  // RiskText has the text
-  };
-}
-
 }  // namespace
 
 Risk RiskOf(const Scenario& scenario) {
@@ -215,20 +137,20 @@ Risk RiskOf(const Scenario& scenario) {
 
 std::vector<Risk> RisksOf(const std::vector<Scenario>& designs) {
   std::vector<Risk> risks;
-  std::vector<std::vector<Weakness>> weak;
+  Risk shared{
+      .loses = ~0u, .stale = ~0u, .one_stops = true, .one_stops_reads = true};
   for (const Scenario& design : designs) {
-    risks.push_back(RiskOf(design));
-    weak.push_back(WeaknessesOf(design, risks.back()));
+    const Risk& risk = risks.emplace_back(RiskOf(design));
+    shared.loses &= risk.loses;
+    shared.stale &= risk.stale;
+    shared.one_stops &= risk.one_stops;
+    shared.one_stops_reads &= risk.one_stops_reads;
   }
-  for (std::size_t i = 0; i < risks.size(); ++i) {
-    for (std::size_t kind = 0; kind < weak[i].size(); ++kind) {
-      const Weakness& own = weak[i][kind];
-      const auto better = absl::c_count_if(
-          weak, [&](const auto& other) { return other[kind].size < own.size; });
-      risks[i].ranks.push_back(static_cast<std::uint32_t>(better));
-      if (better > 0 && !own.text.empty())
-        risks[i].weaknesses.push_back(own.text);
-    }
+  for (Risk& risk : risks) {
+    risk.loses &= ~shared.loses;
+    risk.stale &= ~shared.stale;
+    risk.one_stops &= !shared.one_stops;
+    risk.one_stops_reads &= !shared.one_stops_reads;
   }
   return risks;
 }
@@ -242,7 +164,6 @@ std::string RiskText(const Risk& risk) {
     parts.push_back(
         absl::StrCat("may lose acknowledged writes ", WhenText(loses)));
   }
-  parts.insert(parts.end(), risk.weaknesses.begin(), risk.weaknesses.end());
   if ((risk.loses & Risk::kNoFencing) != 0) {
     parts.push_back("may let a previous lock holder overwrite newer data");
   }
@@ -256,9 +177,7 @@ std::string RiskText(const Risk& risk) {
         "skew)");
   }
   if ((risk.stale & Risk::kNoOverlap) != 0) {
-    parts.push_back(
-        "may return stale values at any time, because R + W <= N: a read may "
-        "reach only nodes that do not have the last write");
+    parts.push_back("may return stale values, because R + W <= N");
   } else if ((stale & ~loses) != 0) {
     parts.push_back(absl::StrCat("may return stale values ", WhenText(stale)));
   }

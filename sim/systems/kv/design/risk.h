@@ -35,18 +35,11 @@ struct Risk {
   // The design has several nodes, but cannot write while one of them is down.
   bool one_stops = false;
   bool one_stops_reads = false;  // the same for reads
-  // Only RisksOf sets these. For each kind of weakness, `ranks` has the number
-  // of compared designs that are better than this one. `weaknesses` describes
-  // the kinds for which this number is not 0.
-  std::vector<std::uint32_t> ranks;
-  std::vector<std::string> weaknesses;
 };
 
 Risk RiskOf(const Scenario& scenario);
 
-// The risks of designs that are compared with each other. Two designs may lose
-// writes under the same classes of faults, but one of them has a weakness: it
-// loses more writes, or more often, for example because it never syncs.
+// The risks of designs that are compared, without those that all of them have.
 std::vector<Risk> RisksOf(const std::vector<Scenario>& designs);
 
 // "may lose acknowledged writes after a power loss or the loss of a disk".

@@ -241,63 +241,17 @@ TEST(Risk, APrimaryWithoutFailoverMustStayUp) {
   }
 }
 
-// Expects that `worse` is riskier than `*last` and says why. Then `worse`
-// replaces `*last`.
-void ExpectWorse(const Scenario& worse, const char* why, Scenario* last) {
-  const std::vector<Risk> risks = RisksOf({*last, worse});
-  EXPECT_EQ(risks[0].loses & ~risks[1].loses, 0u) << why;
-  EXPECT_TRUE(risks[0].weaknesses.empty()) << why;
-  EXPECT_TRUE(risks[0].loses != risks[1].loses ||
-              risks[0].ranks < risks[1].ranks)
-      << why;
-  EXPECT_NE(RiskText(risks[1]).find(why), std::string::npos) << why;
-  *last = worse;
-}
-
-TEST(Risk, GrowsForAQuorumThatMayAlreadyLoseWrites) {
-  Scenario s = LwwQuorum();
-  QuorumOptions& quorum = Kv(s).replication.quorum;
-  quorum.r = 3;
-  quorum.versions = VersionScheme::kKeep;
-  s.workload.mix.del = 1;
-  Scenario last = s;
-  quorum.versions = VersionScheme::kLww;
-  ExpectWorse(s, "by timestamp", &last);
-  quorum.w = 1;
-  ExpectWorse(s, "only one node", &last);
-  quorum.sloppy = true;
-  ExpectWorse(s, "counts hints", &last);
-  quorum.hint_ttl = quorum.gc_grace = kSecond;
-  ExpectWorse(s, "drops them after 1s, and drops tombstones after 1s", &last);
-  Kv(s).wal.sync = SyncPolicy::kInterval;
-  ExpectWorse(s, "only every 2ms", &last);
-  Kv(s).wal.delay = 3 * kMillisecond;
-  ExpectWorse(s, "only every 3ms", &last);
-  Kv(s).wal.sync = SyncPolicy::kNone;
-  ExpectWorse(s, "a power loss", &last);
-}
-
-TEST(Risk, GrowsForAPrimaryThatMayAlreadyLoseWrites) {
-  Scenario s;
-  PrimaryBackupOptions& pb = Kv(s).replication.primary_backup;
-  pb.ack = AckRule::kSemiSync;
-  pb.degrade = DegradeRule::kAsync;
-  Scenario last = s;
-  pb.degrade_after = 100 * kMillisecond;
-  ExpectWorse(s, "after 100ms", &last);
-  pb.acked_by = AckedBy::kRemoteWrite;
-  ExpectWorse(s, "have not synced", &last);
-  pb.ack = AckRule::kAsync;
-  ExpectWorse(s, "only one node", &last);
-  pb.failover = FailoverRule::kUnfenced;
-  ExpectWorse(s, "two primaries", &last);
-  s.workload.levels.write.kind = WriteLevelSpec::Kind::kOs;
-  ExpectWorse(s, "before it syncs", &last);
-  s.workload.levels.write.kind = WriteLevelSpec::Kind::kMem;
-  ExpectWorse(s, "process memory", &last);
-  s.workload.mix.lock = 1;
-  s.workload.fencing = false;
-  ExpectWorse(s, "previous lock holder", &last);
+TEST(Risk, AComparisonNamesOnlyWhatDiffers) {
+  Scenario synced;
+  Kv(synced).replication.model = ReplicationModel::kSingle;
+  synced.cluster.nodes = 1;
+  Scenario unsynced = synced;
+  Kv(unsynced).wal.sync = SyncPolicy::kNone;
+  ASSERT_NE(RiskText(RiskOf(synced)), "") << "it has only one disk";
+  const std::vector<Risk> risks = RisksOf({synced, unsynced});
+  EXPECT_EQ(RiskText(risks[0]), "");
+  EXPECT_NE(RiskText(risks[1]).find("a power loss"), std::string::npos);
+  EXPECT_EQ(RiskText(risks[1]).find("disk"), std::string::npos);
 }
 
 // A fault in the plan must not change the answer: it is about all faults.

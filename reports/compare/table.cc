@@ -1,0 +1,260 @@
+#include "reports/compare/table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "reports/compare/statistics.h"
+
+namespace wringer::reports {
+namespace {
+
+using Sign = ComparisonEntry::Sign;
+
+// Rows get a weight first, and the heaviest gets rank 1. A measure that differs
+// weighs the size of the difference, in per mille.
+constexpr std::int64_t kWholeDifference = 1'000;
+constexpr std::int64_t kFixedWeight = 3 * kWholeDifference;
+
+ComparisonEntry Counted(Sign sign, std::size_t runs, const ComparedCell& cell) {
+  const bool obvious = cell.runs.size() == 1 ||
+                       (sign == Sign::kHeld && runs == cell.runs.size());
+  return {sign, obvious ? "" : absl::StrCat(runs, " of ", cell.runs.size())};
+}
+
+template <typename Fails>
+ComparisonEntry CheckEntry(const ComparedCell& cell, Fails fails) {
+  const auto failed = std::size_t(absl::c_count_if(cell.runs, fails));
+  if (failed == 0) return {Sign::kHeld};
+  return Counted(Sign::kFailed, failed, cell);
+}
+
+ComparisonEntry GuaranteeEntry(const ComparedCell& cell,
+                               std::size_t guarantee) {
+  for (const auto& [state, sign] :
+       {std::pair(GuaranteeState::kViolated, Sign::kFailed),
+        std::pair(GuaranteeState::kUndecided, Sign::kUndecided),
+        std::pair(GuaranteeState::kHolds, Sign::kHeld)}) {
+    if (const std::size_t runs = RunsWith(cell, guarantee, state)) {
+      return Counted(sign, runs, cell);
+    }
+  }
+  return {.text = "not checked"};
+}
+
+ComparisonEntry ExpectationsEntry(const ComparedCell& cell) {
+  const ComparisonEntry missed = CheckEntry(cell, [](const ComparedRun& run) {
+    return !run.unmet.empty() && !run.unmeasured;
+  });
+  const auto unmeasured =
+      std::size_t(std::ranges::count_if(cell.runs, &ComparedRun::unmeasured));
+  if (missed.sign == Sign::kFailed || unmeasured == 0) return missed;
+  return Counted(Sign::kUndecided, unmeasured, cell);
+}
+
+ComparisonEntry BottleneckEntry(const ComparedCell& cell) {
+  const std::optional<Measure> busiest = BottleneckOf(cell);
+  if (!busiest) return {.text = "none"};
+  return {.text = absl::StrCat(absl::StripSuffix(Info(*busiest).title, " busy"),
+                               " ", SpreadOf(cell, *busiest).figure / 10'000,
+                               " %")};
+}
+
+bool Has(const ComparisonRow& row, Sign sign) {
+  return absl::c_any_of(row.entries, [sign](const ComparisonEntry& entry) {
+    return entry.sign == sign;
+  });
+}
+
+class TableMaker {
+ public:
+  explicit TableMaker(const Comparison& comparison) : c_(comparison) {}
+
+  std::vector<ComparisonRow> Make() {
+    const std::vector<Measure> measures = MeasuresShown(c_);
+    for (const Measure measure : measures) {
+      if (IsLoss(measure)) AddMeasure(measure);
+    }
+    AddGuarantees();
+    AddChecks();
+    for (const Measure measure : measures) {
+      if (!IsLoss(measure)) AddMeasure(measure);
+    }
+    if (absl::c_linear_search(measures, Measure::kDiskBusy)) {
+      Add("bottleneck", BottleneckEntry).rank = 0;
+    }
+    absl::c_sort(by_weight_);
+    for (std::size_t i = 0; i < by_weight_.size(); ++i) {
+      rows_[by_weight_[i].second].rank = i + 1;
+    }
+    return std::move(rows_);
+  }
+
+ private:
+  static bool IsLoss(Measure measure) { return measure <= Measure::kConflicts; }
+
+  template <typename EntryOf>
+  ComparisonRow& Add(std::string title, EntryOf entry_of) {
+    ComparisonRow row{std::move(title)};
+    for (const ComparedCell& cell : c_.cells) {
+      row.entries.push_back(entry_of(cell));
+    }
+    return rows_.emplace_back(std::move(row));
+  }
+
+  template <typename Matches>
+  bool UserNeeds(Matches matches) const {
+    return absl::c_any_of(c_.needs, [&](const Need& need) {
+      return !need.is_default && matches(need);
+    });
+  }
+
+  void AddGuarantees() {
+    const bool counts_losses = !rows_.empty() && rows_[0].rank == 0u &&
+                               rows_[0].measure == Measure::kLostAcks;
+    for (std::size_t i = 0; i < kGuaranteeCount; ++i) {
+      ComparisonRow& row = Add(
+          Guarantees()[i].title,
+          [i](const ComparedCell& cell) { return GuaranteeEntry(cell, i); });
+      row.guarantee = i;
+      const bool repeats = counts_losses && i == FindGuarantee("lost-acks");
+      const bool failed = Has(row, Sign::kFailed);
+      if ((failed && !repeats) || Has(row, Sign::kUndecided) ||
+          UserNeeds([i](const Need& need) {
+            return need.is_guarantee && need.guarantee == i;
+          })) {
+        row.rank = 0;
+      } else if (!failed && !Has(row, Sign::kHeld)) {
+        rows_.pop_back();
+      }
+    }
+  }
+
+  void AddChecks() {
+    const auto keep_unless_held = [this](ComparisonRow& row) {
+      row.rank = 0;
+      if (!Has(row, Sign::kFailed) && !Has(row, Sign::kUndecided)) {
+        rows_.pop_back();
+      }
+    };
+    keep_unless_held(Add("free of defects", [](const ComparedCell& cell) {
+      return CheckEntry(
+          cell, [](const ComparedRun& run) { return !run.defect.empty(); });
+    }));
+    keep_unless_held(Add("recovery", [](const ComparedCell& cell) {
+      return CheckEntry(
+          cell, [](const ComparedRun& run) { return !run.dead.empty(); });
+    }));
+    keep_unless_held(Add("[expect]", ExpectationsEntry));
+    for (const Need& need : c_.needs) {
+      if (need.is_default || need.is_guarantee) continue;
+      Add(need.text, [&need](const ComparedCell& cell) -> ComparisonEntry {
+        if (!Tested(cell, need)) return {.text = "not measured"};
+        return CheckEntry(cell, [&need](const ComparedRun& run) {
+          return !Meets(run, need);
+        });
+      }).rank = 0;
+    }
+  }
+
+  // The lowest and the highest figure of all designs.
+  std::pair<std::int64_t, std::int64_t> RangeOf(Measure measure) const {
+    std::vector<std::int64_t> figures;
+    for (const ComparedCell& cell : c_.cells) {
+      const Spread spread = SpreadOf(cell, measure);
+      if (spread.runs > 0) figures.push_back(spread.figure);
+    }
+    return {std::ranges::min(figures), std::ranges::max(figures)};
+  }
+
+  // 0 if a short table should not have the measure.
+  std::int64_t WeightOf(Measure measure) const {
+    const MeasureInfo& info = Info(measure);
+    const auto [low, high] = RangeOf(measure);
+    switch (info.shown) {
+      case Shown::kAlways:
+        return kFixedWeight + 1;
+      case Shown::kIfAny:
+        return Blurred(info, 0, high) ? 0 : kFixedWeight;
+      case Shown::kIfItDiffers:
+        break;
+      case Shown::kNever:
+        return 0;
+    }
+    if (Blurred(info, low, high)) return 0;
+    // What clients notice comes before what it costs.
+    return (measure < Measure::kMessages ? kWholeDifference : 0) +
+           (high - low) * kWholeDifference / high;
+  }
+
+  void AddMeasure(Measure measure) {
+    const MeasureInfo& info = Info(measure);
+    const bool of_worst = info.worst && c_.cells[0].runs.size() > 1;
+    ComparisonRow& row =
+        Add(absl::StrCat(info.title, of_worst ? " (worst)" : ""),
+            [&](const ComparedCell& cell) {
+              return ComparisonEntry{
+                  .text = ValueText(info.unit, SpreadOf(cell, measure).figure)};
+            });
+    row.measure = measure;
+    const bool named = absl::c_linear_search(c_.best, measure) ||
+                       UserNeeds([measure](const Need& need) {
+                         return !need.is_guarantee && need.measure == measure;
+                       });
+    // After faults, it is also news that nothing was lost.
+    const bool at_risk =
+        measure == Measure::kLostAcks && c_.cells[0].runs[0].faults_planned > 0;
+    const std::int64_t weight = WeightOf(measure);
+    if (named || at_risk || (IsLoss(measure) && weight > 0)) {
+      row.rank = 0;
+    } else if (weight > 0) {
+      by_weight_.emplace_back(-weight, rows_.size() - 1);
+    }
+  }
+
+  const Comparison& c_;
+  std::vector<ComparisonRow> rows_;
+  // The negated weight and the index of each row that competes for a place.
+  std::vector<std::pair<std::int64_t, std::size_t>> by_weight_;
+};
+
+}  // namespace
+
+std::string TextOf(const ComparisonEntry& entry, const Style& style) {
+  const Slice signs[] = {"", style.Sign("\u2713", "yes"),
+                         style.Sign("\u2717", "x"), "?"};
+  const Slice sign = signs[std::size_t(entry.sign)];
+  return absl::StrCat(sign, sign.empty() || entry.text.empty() ? "" : " ",
+                      entry.text);
+}
+
+std::vector<ComparisonRow> FullTable(const Comparison& comparison) {
+  return TableMaker(comparison).Make();
+}
+
+std::vector<ComparisonRow> ShortTable(std::vector<ComparisonRow> table,
+                                      std::size_t rows) {
+  const auto required = std::size_t(absl::c_count_if(
+      table, [](const ComparisonRow& row) { return row.rank == 0u; }));
+  const std::size_t last_rank = rows - std::min(rows, required);
+  std::erase_if(table, [last_rank](const ComparisonRow& row) {
+    return !row.rank || *row.rank > last_rank;
+  });
+  return table;
+}
+
+std::vector<Measure> MeasuresShown(const Comparison& comparison) {
+  std::vector<Measure> shown;
+  for (std::size_t i = 0; i < kMeasureCount; ++i) {
+    const bool any =
+        absl::c_any_of(comparison.cells, [i](const ComparedCell& cell) {
+          return SpreadOf(cell, Measure(i)).runs > 0;
+        });
+    if (any) shown.push_back(Measure(i));
+  }
+  return shown;
+}
+
+}  // namespace wringer::reports
