@@ -62,6 +62,7 @@ foreach(
   options
   page
   compare
+  questions
   figures
   anomalies
   comments

@@ -1,0 +1,235 @@
+"""Each question in scenarios/questions teaches its lesson, and the design studies
+show its current figures.
+
+Usage: questions_test.py PATH_OF_WRINGER SOURCE_DIR [Quick] [Slow] [Figures]
+
+The default is Quick; `scripts/checks/nightly questions` runs all three. In
+docs/database/studies.md, a line such as
+
+    <!-- question: group-commit --seeds 1; throughput syncs bottleneck -->
+
+gives the arguments of a question and the rows of the table below it. With
+WR_REWRITE=1, Figures replaces the tables.
+"""
+import functools
+import json
+import os
+import pathlib
+import re
+import shlex
+import sys
+import unittest
+
+import test_util
+
+STUDY = re.compile(r"(<!-- question: (\S+) ([^;\n]*); ([^\n]*) -->\n\n)((?:[|*] .*\n|\|-.*\n)*)")
+UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "KiB": 2**10, "MiB": 2**20, "GiB": 2**30}
+FIGURE = re.compile(rf"(\d[\d,]*(?:\.\d+)?)(?: ({'|'.join(UNITS)}|s|B)\b)?")
+
+
+def studies():
+    return pathlib.Path(test_util.SOURCE, "docs/database/studies.md")
+
+
+@functools.cache
+def answer(name):
+    arguments = {study[2]: study[3] for study in STUDY.finditer(studies().read_text(encoding="utf-8"))}
+    done = test_util.wringer("compare", f"scenarios/questions/{name}.toml",
+                             *shlex.split(arguments[name]), "--json")
+    assert done.returncode == 0 and "warning" not in done.stderr, done.stderr + done.stdout[:2000]
+    return json.loads(done.stdout)
+
+
+def figures(name, metric):
+    """The figure of each design, in the order of the question's axes."""
+    return [cell["figures"][metric] for cell in answer(name)["cells"]]
+
+
+def bottlenecks(name):
+    return [cell["bottleneck"] for cell in answer(name)["cells"]]
+
+
+def violates(name, guarantee):
+    return ["-" in cell["guarantees"][guarantee] for cell in answer(name)["cells"]]
+
+
+class Lessons(unittest.TestCase):
+    """The name of a test is that of its question."""
+
+    def setUp(self):
+        self.name = self._testMethodName.removeprefix("test_").replace("_", "-")
+
+    def of(self, metric):
+        return figures(self.name, metric)
+
+    def assert_grows(self, values, factor=1):
+        for before, after in zip(values, values[1:]):
+            self.assertGreater(after, factor * before, values)
+
+
+class Quick(Lessons):
+    def test_every_question_has_a_lesson_and_a_study(self):
+        names = sorted(path.stem for path in pathlib.Path(test_util.SOURCE).glob("scenarios/questions/*.toml"))
+        self.assertEqual(sorted(study[2] for study in STUDY.finditer(studies().read_text(encoding="utf-8"))), names)
+        for name in names:
+            test = "test_" + name.replace("-", "_")
+            self.assertTrue(hasattr(Quick, test) or hasattr(Slow, test), name)
+
+    def test_async_or_sync(self):
+        self.assertEqual([lost > 0 for lost in self.of("lost_acks")], [True, False, False])
+        self.assert_grows(self.of("write_p50")[:2])
+        _, semi_sync, sync = self.of("write_availability")
+        self.assertLess(sync, semi_sync - 50_000)
+
+    def test_conflicts(self):
+        lww_few, lww_many, keep_few, keep_many = self.of("conflicts")
+        self.assertGreater(lww_few, 3 * lww_many)
+        self.assertEqual((keep_few, keep_many), (0, 0))
+
+    def test_group_commit(self):
+        every, group, _ = self.of("syncs")
+        self.assertLess(group, every / 10)
+        self.assert_grows(self.of("throughput"), 5)
+        self.assertEqual(bottlenecks(self.name)[0], "syncs_busy")
+        self.assertRegex(answer(self.name)["risks"][0], "^interval may lose .* power loss")
+
+    def test_isolation(self):
+        self.assertEqual(violates(self.name, "sums"), [False, False, True])
+        self.assertEqual(max(self.of("throughput")), self.of("throughput")[2])
+
+    def test_last_writer_wins(self):
+        self.assertEqual([lost > 0 for lost in self.of("lost_acks")], [True, False])
+        self.assert_grows(self.of("messages"))
+
+    def test_leader_region(self):
+        by_primary = zip(*(self.of(f"write_region{n}") for n in (1, 2, 3)))
+        self.assertEqual([writes.index(min(writes)) for writes in by_primary], [0, 1, 2])
+
+    def test_lease_clocks(self):
+        self.assert_grows(self.of("read_p50"), 1.4)
+        self.assertEqual([stale > 0 for stale in self.of("stale_reads")], [True, False])
+
+    def test_overload(self):
+        self.assert_grows(self.of("throughput"), 1.5)
+
+    def test_quorum_sizes(self):
+        stale = dict(zip((cell["name"] for cell in answer(self.name)["cells"]), self.of("stale_reads")))
+        self.assertGreater(stale["r 1, w 1"], 0)
+        self.assertEqual([stale[name] for name in ("r 1, w 3", "r 2, w 3")], [0, 0])
+        self.assert_grows(self.of("write_p50")[:3])
+
+    def test_second_region(self):
+        latencies = self.of("write_p50")
+        self.assert_grows(latencies[:2], 5)
+        self.assert_grows(latencies)
+
+    def test_three_or_five(self):
+        self.assertEqual([bool(cell["dead"]) for cell in answer(self.name)["cells"]], [True, False])
+        self.assert_grows(self.of("network"))
+
+
+class Slow(Lessons):
+    def test_btree_or_lsm(self):
+        btree, lsm = self.of("engine_amplification")
+        self.assertGreater(btree, 2 * lsm)
+        self.assert_grows(self.of("throughput"), 1.25)
+        self.assertEqual(bottlenecks(self.name)[0], "engine_writes_busy")
+
+    def test_btree_or_lsm_scans(self):
+        self.assert_grows(self.of("device_read"), 1.5)
+
+    def test_data_and_memory(self):
+        written = self.of("engine_amplification")
+        self.assert_grows(written[:2])
+        for btree, lsm in zip(written[:2], written[2:]):
+            self.assertGreater(btree, lsm)
+
+    def test_direct_io(self):
+        cached, _, direct, read_ahead = self.of("disk_read_speed")
+        # One block of 4 KiB for each request of 0.6 to 0.8 ms.
+        self.assertAlmostEqual(direct, 5.5e6, delta=1.5e6)
+        self.assertGreater(min(cached, read_ahead), 5 * direct)
+
+    def test_journal(self):
+        self.assertEqual(self.of("lost_acks"), [0, 0])
+        full, off = self.of("write_p50")
+        self.assertLess(full, 1.1 * off)
+
+    def test_kept_log(self):
+        none, *_, most = self.of("catch_up_time")
+        self.assertGreater(none, 2 * most)
+        self.assert_grows(self.of("disk_used"))
+
+    def test_latency_and_load(self):
+        latencies = self.of("write_p50")
+        self.assert_grows(latencies)
+        self.assertGreater(latencies[-1], 3 * latencies[0])
+        self.assertEqual(bottlenecks(self.name)[-1], "cpu_busy")
+
+    def test_leader_bottleneck(self):
+        for nodes, rate in zip((3, 5, 7, 9), self.of("throughput")):
+            # The port sends 125 MB/s, and each write leaves it once for each follower.
+            self.assertAlmostEqual(rate * 4096 * (nodes - 1) / 125e6, 1, delta=0.15)
+        self.assertEqual(set(bottlenecks(self.name)), {"network_busy"})
+
+    def test_machines(self):
+        rates = self.of("throughput")
+        self.assert_grows(rates)
+        self.assertLess(rates[-1], 4 * rates[0])
+
+    def test_nines_a_year(self):
+        self.assert_grows([float(re.search(r": ([\d.]+) %", year)[1]) for year in answer(self.name)["years"]])
+
+    def test_recovery_time(self):
+        memory_small, memory_large, _, lsm_large = self.of("write_outage")
+        self.assertGreater(memory_large, 2 * memory_small)
+        self.assertGreater(memory_large, 2 * lsm_large)
+
+    def test_rolling_upgrade(self):
+        self.assert_grows(self.of("write_outage"), 1.5)
+
+    def test_slow_zone(self):
+        primary_backup, raft, quorum = self.of("write_outage")
+        self.assertLess(quorum, 100e6)
+        self.assertLess(raft, primary_backup / 2)
+
+    def test_star_or_chain(self):
+        star, relay, chain = self.of("throughput")
+        self.assertGreater(relay, 2 * star)
+        self.assertGreater(chain, star)
+
+
+def table_of(name, wanted):
+    data = answer(name)
+    if wanted == ["years"]:
+        return "".join(f"* {year}\n" for year in data["years"])
+    by_name = {row["measure"] or row["guarantee"] or row["title"]: row for row in data["rows"]}
+    rows = [by_name[one] for one in wanted]
+    lines = [["Design", *(row["title"] for row in rows)]]
+    lines += [[cell["name"], *(row["texts"][i] for row in rows)] for i, cell in enumerate(data["cells"])]
+    head, *body = (f"| {' | '.join(line)} |\n" for line in lines)
+    return head + "|---|" + "--:|" * len(rows) + "\n" + "".join(body)
+
+
+def numbers_in(text):
+    return [float(digits.replace(",", "")) * UNITS.get(unit, 1) for digits, unit in FIGURE.findall(text)]
+
+
+class Figures(unittest.TestCase):
+    def test_the_studies_are_within_a_quarter_of_the_current_results(self):
+        def checked(study):
+            now = table_of(study[2], study[4].split())
+            if not os.environ.get("WR_REWRITE"):
+                with self.subTest(study[2]):
+                    advice = f"the table is now\n{now}WR_REWRITE=1 replaces it"
+                    self.assertEqual(FIGURE.sub("", study[5]), FIGURE.sub("", now), advice)
+                    for old, new in zip(numbers_in(study[5]), numbers_in(now)):
+                        self.assertAlmostEqual(old, new, delta=max(old, new) / 4, msg=advice)
+            return study[1] + now
+        text = STUDY.sub(checked, studies().read_text(encoding="utf-8"))
+        if os.environ.get("WR_REWRITE"):
+            studies().write_text(text, encoding="utf-8")
+
+
+if __name__ == "__main__":
+    unittest.main(argv=test_util.set_up(sys.argv), defaultTest="Quick")
