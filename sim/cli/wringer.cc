@@ -39,7 +39,7 @@ void AddInit(CommandLine* line) {
              "Convert a Compose file, or the JSON of `docker compose config`")
           ->excludes("verb");
   app->add_flag("--keep-secrets", compose->keep_secrets,
-                "With --from: also write values that look like secrets")
+                "With --from: also write values from your environment")
       ->needs(from);
 }
 

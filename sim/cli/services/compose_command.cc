@@ -1,4 +1,6 @@
 // wringer init --from: writes a scenario for a Compose application.
+#include <unistd.h>
+
 #include <filesystem>
 
 #include "absl/strings/ascii.h"
@@ -67,6 +69,15 @@ absl::StatusOr<ComposeFiles> ResolveComposeFile(const std::string& path) {
       "neither `docker compose` nor `docker-compose` is installed");
 }
 
+std::vector<std::string> EnvironmentValues() {
+  std::vector<std::string> values;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const Slice text = *entry;
+    values.emplace_back(text.substr(text.find('=') + 1));
+  }
+  return values;
+}
+
 // What a run would reject, each with its remedy.
 std::vector<std::string> NeededEdits(const sim::ComposeScenario& scenario,
                                      const std::string& output) {
@@ -129,7 +140,7 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
   const bool is_resolved =
       absl::StartsWith(absl::StripAsciiWhitespace(*text), "{");
   const absl::StatusOr<ComposeFiles> files =
-      is_resolved ? ComposeFiles{*text, "", {}}
+      is_resolved ? ComposeFiles{*text, *text, {}}
                   : ResolveComposeFile(options.from);
   const absl::StatusOr<sim::ComposeScenario> scenario =
       files.ok() ? sim::ConvertCompose(
@@ -137,7 +148,8 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
                         .original = files->original,
                         .directory = std::filesystem::current_path(error),
                         .all_services = files->all_services,
-                        .start_date = NewStartDate()})
+                        .start_date = NewStartDate(),
+                        .environment = EnvironmentValues()})
                  : files.status();
   if (!scenario.ok()) {
     return PrintError(absl::StrCat("cannot use \"", options.from,
@@ -147,10 +159,11 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
   }
   if (!scenario->secrets.empty() && !options.keep_secrets) {
     return PrintError(
-        absl::StrCat("these values may be secrets from your environment:\n  ",
-                     absl::StrJoin(scenario->secrets, "\n  "),
-                     "\nThey would be in the scenario, and in every capsule "
-                     "and report. Nothing was written"),
+        absl::StrCat(
+            "these values come from your environment, and may be secrets:\n  ",
+            absl::StrJoin(scenario->secrets, "\n  "),
+            "\nThey would be in the scenario, and in every capsule "
+            "and report. Nothing was written"),
         "set them to test values, and add --keep-secrets");
   }
   if (const absl::Status written = sim::WriteFile(output, scenario->toml);

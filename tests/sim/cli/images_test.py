@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tarfile
 import unittest
+from unittest import mock
 
 import test_util
 from services_test import HEAD, IDLE, WithScenarios, command, faults, guests
@@ -299,11 +300,7 @@ class FromCompose(WithImages):
 
     def test_from_the_resolved_file_to_a_verdict(self):
         self.write("config.json", json.dumps(self.CONFIG))
-        said = self.call(2, "init", "--from", "config.json")
-        self.assertIn("db: DB_PASSWORD", said)
-        self.assertNotIn("hunter2", said)
-        self.assertFalse(os.path.exists(self.path("first.toml")))
-        said = self.call(0, "init", "--from", "config.json", "--keep-secrets")
+        said = self.call(0, "init", "--from", "config.json")
         self.assertIn("db: privileged: not supported", said)
         self.assertIn("docker save -o images/db-1.tar db:1", said)
         self.assertIn("already exists", self.call(2, "init", "--from", "config.json"))
@@ -312,6 +309,18 @@ class FromCompose(WithImages):
         with open(self.path("first.toml"), "a", encoding="utf-8") as scenario:
             scenario.write(command("test $DB_PASSWORD = hunter2", node="db"))
         self.call(0, "run", "first.toml")
+
+    def test_values_from_the_environment_are_not_written_unasked(self):
+        self.write("compose.yaml", "services: {db: {image: db, environment: [DB_PASSWORD]}}")
+        self.write("config.json", json.dumps(self.CONFIG))
+        self.write("docker", f'#!/bin/sh\ncase "$*" in *json*) cat {self.path("config.json")} ;; esac\n')
+        os.chmod(self.path("docker"), 0o755)
+        with mock.patch.dict(os.environ, DB_PASSWORD="hunter2", PATH=self.path("") + ":" + os.environ["PATH"]):
+            said = self.call(2, "init", "--from", "compose.yaml")
+            self.assertIn("db: DB_PASSWORD", said)
+            self.assertNotIn("hunter2", said)
+            self.assertFalse(os.path.exists(self.path("first.toml")))
+            self.call(0, "init", "--from", "compose.yaml", "--keep-secrets")
 
     def test_init_says_what_a_run_would_reject(self):
         mount = {"type": "bind", "source": self.path("absent"), "target": "/a", "read_only": True}

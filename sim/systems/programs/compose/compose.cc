@@ -95,36 +95,6 @@ Words WordsIn(const Json& list) {
   return words;
 }
 
-// `context` is the name of a variable, or the previous word of a command.
-bool LooksSecret(Slice context, Slice value) {
-  const std::string upper =
-      absl::AsciiStrToUpper(absl::StrCat("_", context, " ", value));
-  for (const Slice word : {"PASS", "_PW", "SECRET", "TOKEN", "KEY",
-                           "CREDENTIAL", "AUTH", "DSN", "COOKIE"}) {
-    if (absl::StrContains(upper, word)) return !value.empty();
-  }
-  // scheme://user:password@host
-  const std::size_t scheme = value.find("://");
-  const std::size_t at = value.rfind('@');
-  return scheme != Slice::npos && at != Slice::npos &&
-         value.find(':', scheme + 1) < at;
-}
-
-// The length of the longest word of `value` that `text` does not have.
-std::size_t LongestForeignWord(Slice value, Slice text) {
-  std::size_t longest = 0;
-  while (!value.empty()) {
-    const auto size = std::size_t(
-        absl::c_find_if_not(
-            value, [](unsigned char c) { return absl::ascii_isalnum(c); }) -
-        value.begin());
-    if (!absl::StrContains(text, value.substr(0, size)))
-      longest = std::max(longest, size);
-    value.remove_prefix(std::min(size + 1, value.size()));
-  }
-  return longest;
-}
-
 // Replaces what a file name or a host name cannot have.
 std::string PlainName(Slice text) {
   std::string name(text);
@@ -376,14 +346,10 @@ class ComposeConverter {
   }
 
   void CheckWords(Slice service, Slice place, const Words& words) {
-    for (std::size_t i = 0; i < words.size(); ++i) {
-      CheckValue(service, place, i == 0 ? "" : words[i - 1], words[i]);
-    }
+    for (const std::string& word : words) CheckValue(service, place, word);
   }
 
-  // Any long word from outside the Compose file may be a secret.
-  void CheckValue(Slice service, Slice place, Slice context, Slice value) {
-    constexpr std::size_t kMinSecretLength = 6;
+  void CheckValue(Slice service, Slice place, Slice value) {
     for (const Slice placeholder : kPlaceholders) {
       if (!absl::StrContains(absl::StrReplaceAll(value, {{"${", ""}}),
                              placeholder)) {
@@ -392,12 +358,14 @@ class ComposeConverter {
       Unsupported(service, absl::StrCat(place, ": Wringer replaces the text ",
                                         placeholder));
     }
-    const std::size_t foreign = LongestForeignWord(value, source_.original);
-    if (foreign == 0) return;
-    if (!LooksSecret(context, value) &&
-        (source_.original.empty() || foreign < kMinSecretLength)) {
-      return;
-    }
+    // Shorter values, such as "1" or "true", occur everywhere by chance.
+    constexpr std::size_t kMinSecretLength = 6;
+    const auto is_copied = [&](const std::string& outside) {
+      return outside.size() >= kMinSecretLength &&
+             absl::StrContains(value, outside) &&
+             !absl::StrContains(source_.original, outside);
+    };
+    if (absl::c_none_of(source_.environment, is_copied)) return;
     const std::string line =
         reports::PrintableText(absl::StrCat(service, ": ", place));
     if (!absl::c_linear_search(result_.secrets, line))
@@ -413,7 +381,7 @@ class ComposeConverter {
       const std::string value = item.type == Json::Type::kString
                                     ? Unescaped(item.text)
                                     : reports::JsonText(item);
-      CheckValue(name, variables.names[i], variables.names[i], value);
+      CheckValue(name, variables.names[i], value);
       absl::StrAppend(
           &lines, "  ",
           settings::Quoted(absl::StrCat(variables.names[i], "=", value)),

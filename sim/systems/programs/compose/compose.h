@@ -14,13 +14,15 @@ namespace wringer::sim {
 
 struct ComposeSource {
   Slice json{};
-  // The file as the user wrote it; empty if it is unknown. A value that is
-  // there does not come from the environment.
+  // The file as the user wrote it. A value that is there does not come from the
+  // environment.
   Slice original{};
   std::string directory{};  // in which the scenario will run
   // Including those of inactive profiles, which the JSON lacks.
   std::vector<std::string> all_services{};
   std::string start_date{};  // "2031-05-17"; empty: the default
+  // The values of the environment variables with which Compose has run.
+  std::vector<std::string> environment{};
 };
 
 struct ComposeScenario {

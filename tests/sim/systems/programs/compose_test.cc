@@ -14,10 +14,10 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-ComposeScenario Convert(Slice services, Slice original = "") {
+ComposeScenario Convert(Slice services) {
   const std::string json =
       absl::StrCat(R"({"name":"shop","services":{)", services, "}}");
-  return ConvertCompose({json, original, "/home/me/shop"}).value();
+  return ConvertCompose({json, json, "/home/me/shop"}).value();
 }
 
 std::vector<GuestSpec> GroupsOf(const ComposeScenario& converted) {
@@ -169,24 +169,15 @@ TEST(Compose, ListsAllThatItLeavesOut) {
   EXPECT_EQ(a.mounts, Texts{".:/three"});
 }
 
-TEST(Compose, FindsSecretsThatTheFileDoesNotHave) {
-  constexpr Slice kService =
-      R"("api": {"image": "a", "command": ["serve", "--api-key=k9"],
-      "environment": {"DB_PASSWORD": "te$$t", "STRIPE_KEY": "sk_live_1", "PW": "x7", "EMPTY_TOKEN": "",
-                      "URL": "postgres://me:hunter2@db/x", "PLAIN": "redis://cache:6379/0"}})";
-  EXPECT_EQ(
-      Convert(kService, "DB_PASSWORD: te$$t\nSTRIPE_KEY: ${KEY} serve").secrets,
-      (Texts{"api: command", "api: STRIPE_KEY", "api: PW", "api: URL"}));
-  EXPECT_EQ(Convert(kService).secrets.size(), 5u);
-}
-
-TEST(Compose, AnyLongWordFromOutsideMayBeASecret) {
-  constexpr Slice kService =
-      R"("db": {"image": "a", "command": ["mysql", "-phunter2x", "--port=3306"],
-      "environment": {"S": "sk_live_51Habc9", "TAG": "v-latest"}})";
-  EXPECT_EQ(Convert(kService, "mysql -p${PW} --port=${P} S TAG: v-${T:-latest}")
-                .secrets,
-            (Texts{"db: command", "db: S"}));
+TEST(Compose, OnlyValuesFromTheEnvironmentMayBeSecrets) {
+  const auto converted = ConvertCompose(
+      {.json = R"({"services": {"db": {"image": "a",
+          "command": ["mysql", "-phunter2x", "--port=3306"],
+          "environment": {"S": "sk_live_1", "SHELL": "/bin/bash",
+                          "PASSWORD": "from-dot-env"}}}})",
+       .original = "mysql -p${PW} --port=${P} S SHELL: /bin/bash",
+       .environment = {"hunter2x", "3306", "sk_live_1", "/bin/bash"}});
+  EXPECT_EQ(converted->secrets, (Texts{"db: command", "db: S"}));
 }
 
 TEST(Compose, ListsProfilesPlatformsAndPlaceholders) {
