@@ -44,7 +44,7 @@ endfunction()
 #
 # A static library `NAME` with the alias `wringer::NAME`; includes are written
 # from the top of the tree. HEADERS are those without a source of the same name.
-# Every header compiles alone: .ci/run proves it (tests/lint/check_headers.py).
+# Every header compiles alone: `scripts/checks/nightly headers` checks that.
 function(wringer_library name)
   cmake_parse_arguments(ARG "" "" "SOURCES;HEADERS;DEPS;PRIVATE_DEPS" ${ARGN})
   if(ARG_SOURCES)

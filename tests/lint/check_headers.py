@@ -4,8 +4,8 @@ The release preset compiles several sources as one, which hides a missing
 include, so this looks at the headers themselves. To save time, clang only
 parses them, with the standard library and Abseil in a precompiled header. So
 this finds missing includes of our own headers; the presets that compile each
-source by itself find the others. Needs clang-19, so .ci/run calls it, not
-ctest.
+source by itself find the others. Needs clang-19, so the nightly checks call
+it, not ctest.
 """
 import concurrent.futures
 import os
