@@ -192,6 +192,7 @@ void ListSteps(const JudgedRun& run, RunRecord* record) {
       record->steps.push_back(step.id);
   }
   for (const std::size_t step : run.verdict.missed_steps) {
+    std::erase(record->steps, timeline[step].id);
     record->missed_steps.emplace_back(timeline[step].id, WhyMissed(run, step));
   }
 }

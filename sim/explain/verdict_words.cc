@@ -46,16 +46,22 @@ std::string IdleFaultsText(const Ledger& ledger) {
                       fired ? " had an effect" : " fired");
 }
 
-std::string WhyMissed(const Ledger& ledger, const FaultSpec& step) {
-  const LedgerEntry* const entry = ledger.Find(step.id);
+std::string WhyMissed(const RunResult& result, const FaultSpec& step) {
+  const LedgerEntry* const entry = result.ledger.Find(step.id);
+  if (entry != nullptr && entry->happened() && WasCutShort(*entry, result)) {
+    return absl::StrCat("the load ended after ",
+                        ShortDuration(entry->ended_at - entry->fired_at),
+                        " of its ", ShortDuration(entry->fault.duration->low),
+                        "; raise run.length, or leave out `for`");
+  }
   return entry == nullptr || entry->effect.masked.empty()
              ? "its trigger never occurred"
              : entry->effect.masked;
 }
 
 std::string MissedStepText(const JudgedRun& run, const FaultSpec& step) {
-  return absl::StrCat("step \"", step.id, "\" did not happen: ",
-                      WhyMissed(run.result.ledger, step));
+  return absl::StrCat("step \"", step.id,
+                      "\" did not happen: ", WhyMissed(run.result, step));
 }
 
 VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
@@ -332,7 +338,7 @@ std::string GuaranteeOf(const Violation& violation) {
 }
 
 std::string WhyMissed(const JudgedRun& run, std::size_t step) {
-  return WhyMissed(run.result.ledger, run.scenario.faults.timeline[step]);
+  return WhyMissed(run.result, run.scenario.faults.timeline[step]);
 }
 
 std::string ReasonOf(const JudgedRun& run, const ExpectationResult& result) {

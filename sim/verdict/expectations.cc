@@ -112,6 +112,11 @@ std::vector<ExpectationResult> ResultsOfExpectations(const Scenario& scenario,
   return results;
 }
 
+bool WasCutShort(const LedgerEntry& entry, const RunResult& result) {
+  return entry.fault.duration && entry.ended_at >= result.load_ended &&
+         entry.ended_at - entry.fired_at < entry.fault.duration->low;
+}
+
 const ExpectationResult* UntestedGuarantee(const Scenario& scenario,
                                            const Verdict& verdict) {
   const std::vector<Slice> stated = StatedKeys(scenario.expect);

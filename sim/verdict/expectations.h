@@ -20,6 +20,9 @@ std::vector<ExpectationResult> ResultsOfExpectations(const Scenario& scenario,
 const ExpectationResult* UntestedGuarantee(const Scenario& scenario,
                                            const Verdict& verdict);
 
+// True if the end of the load has ended the step before its `for` was over.
+bool WasCutShort(const LedgerEntry& entry, const RunResult& result);
+
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_VERDICT_EXPECTATIONS_H_

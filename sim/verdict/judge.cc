@@ -110,11 +110,12 @@ class Judgement {
   void JudgeSteps() {
     if (expect_.violation) return;
     const std::vector<FaultSpec>& timeline = scenario_.faults.timeline;
+    const auto happened = [&](const LedgerEntry* one) {
+      return one->happened() && !WasCutShort(*one, result_);
+    };
     for (std::size_t i = 0; i < timeline.size(); ++i) {
       if (timeline[i].optional ||
-          absl::c_any_of(
-              result_.ledger.EntriesOf(timeline[i].id),
-              [](const LedgerEntry* one) { return one->happened(); })) {
+          absl::c_any_of(result_.ledger.EntriesOf(timeline[i].id), happened)) {
         continue;
       }
       verdict_.missed_steps.push_back(i);

@@ -38,6 +38,18 @@ Scenario WithMutants(const Scenario& scenario, const Subset& kept) {
   return next;
 }
 
+// The shortened load may end before a fault does. Without `optional`, the
+// result would be inconclusive once its bug is fixed.
+void AllowCutFaults(const Trial& trial, Scenario* scenario) {
+  for (FaultSpec& fault : scenario->faults.timeline) {
+    const auto fired = trial.fired.find(fault.id);
+    fault.optional |=
+        fired != trial.fired.end() && fault.duration &&
+        !IsCommand(fault.kind) &&
+        fired->second.at + fault.duration->high >= scenario->run.length;
+  }
+}
+
 }  // namespace
 
 ShrinkSize SizeOf(const Scenario& scenario) {
@@ -455,6 +467,7 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
     result.complete = best_ == before && !prober_->stopped();
     if (result.complete) break;
   }
+  if (const auto last = prober_->Look(best_)) AllowCutFaults(*last, &best_);
   result.scenario = best_;
   result.after = SizeOf(best_);
   result.runs = prober_->runs();

@@ -64,7 +64,7 @@ workload.pace = "closed 20ms"
     def test_a_fault_that_is_longer_than_the_load_waives_no_outage(self):
         self.assertIn("No design meets",
                       self.answer([self.crash("n3", "1h")], *self.ACK, "--set", "workload.levels.read=strong",
-                                  "--best", "throughput", seconds=10))
+                                  "--set", "faults.timeline.0.optional=true", "--best", "throughput", seconds=10))
 
     def test_the_answer_says_what_one_dead_node_stops(self):
         self.assertIn("sync may stop accepting writes while one node is down",
@@ -342,8 +342,8 @@ class Cases(test_util.InScratch):
                 "--set", f'faults.timeline.a={{at="700ms",do="crash",node="n1"{more}}}',
                 "--axis", "replication.primary_backup.failover_timeout=400ms,2s")[1]
         self.assertEqual([cell["eligible"] for cell in late("")["cells"]], [True, False])
-        self.assertIn("The load ended during a write outage", json.dumps(late(',for="900ms"')))
-        self.assertEqual([cell["eligible"] for cell in late(',for="5s"')["cells"]], [True, False])
+        self.assertIn("The load ended during a write outage", json.dumps(late(',for="900ms",optional=true')))
+        self.assertEqual([cell["eligible"] for cell in late(',for="5s",optional=true')["cells"]], [True, False])
 
     def test_a_fault_that_is_healed_after_the_load_is_not_permanent(self):
         _, data = compare(

@@ -356,6 +356,11 @@ class Steps(ContractTest):
         for first, kind, code in cases:
             self.assertEqual(self.run_json(LIGHT_LOAD | {"faults.timeline": [first, step_of(kind)]})[0], code, kind)
 
+    def test_a_step_that_the_end_of_the_load_cuts_short_is_missed(self):
+        done = self.call("run", LIGHT_LOAD | {"faults.timeline": [PAUSE | {"at": "2800ms", "for": "1s"}]}, "--seed", 1)
+        self.assertEqual(done.returncode, 4, done.stdout)
+        self.assertIn("of its 1 s", " ".join(done.stdout.split()))
+
     def test_all_repetitions_must_fit_into_the_run(self):
         valid = [self.dump({"faults.timeline": [PAUSE | {"every": "500ms", "times": times}]}) is not None for times in (4, 5)]
         self.assertEqual(valid, [True, False])
