@@ -91,9 +91,7 @@ absl::Status AddVolumes(const Scenario& scenario, NodeId node,
     WR_RETURN_IF_ERROR(claim(volume.target));
     container->volumes.push_back(std::move(volume));
   }
-  std::vector<std::string> implied = image.volumes;
-  if (implied.empty() && group.volumes.empty()) implied = {guest::kDataFolder};
-  for (const std::string& path : implied) {
+  for (const std::string& path : image.volumes) {
     WR_ASSIGN_OR_RETURN(guest::Volume volume,
                         VolumeOf(scenario, node, image, {"", path}));
     if (targets.insert(volume.target).second)

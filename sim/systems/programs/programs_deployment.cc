@@ -438,6 +438,7 @@ void ProgramsDeployment::Observe() {
 // node that has exited is reported as a halt.
 std::optional<std::string> ProgramsDeployment::WhyNotReady(NodeId node) const {
   if (!Up(node)) return std::nullopt;
+  if (IsShuttingDown(node)) return "is still stopping";
   if (std::string why = restarts_->PendingFailure(node); !why.empty())
     return why;
   if (std::string why = health_->WhyUnhealthy(node); !why.empty()) return why;

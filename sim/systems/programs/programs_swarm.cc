@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/names.h"
@@ -56,11 +57,41 @@ void DisableSomeCommands(std::uint64_t seed, Scenario* s) {
   }
 }
 
-bool Spares(const GuestSpec& row, FaultKind kind) {
+bool ShareVolume(const GuestSpec& a, const GuestSpec& b) {
+  return absl::c_any_of(a.volumes, [&](const std::string& own) {
+    const std::string source = ParseVolume(own)->source;
+    return !source.empty() && !absl::StrContains(source, "{node}") &&
+           absl::c_any_of(b.volumes, [&](const std::string& other) {
+             return ParseVolume(other)->source == source;
+           });
+  });
+}
+
+// `row`, and the other groups that a fault of `kind` hits together with it.
+std::vector<const GuestSpec*> HitWith(const Scenario& s, const GuestSpec& row,
+                                      FaultKind kind) {
+  std::vector<const GuestSpec*> hit = {&row};
+  const FaultClass breaks = InfoOf(kind).breaks;
+  const bool hits_disk =
+      breaks == FaultClass::kPowerLoss || breaks == FaultClass::kDamage ||
+      kind == FaultKind::kIoHang || kind == FaultKind::kSlowDisk;
+  for (std::size_t i = 0; hits_disk && i < hit.size(); ++i) {
+    for (const GuestSpec& other : Programs(s).guests) {
+      if (!absl::c_linear_search(hit, &other) && ShareVolume(*hit[i], other))
+        hit.push_back(&other);
+    }
+  }
+  return hit;
+}
+
+bool Spares(const Scenario& s, const GuestSpec& row, FaultKind kind) {
+  const auto excludes = [kind](const GuestSpec* one) {
+    return absl::c_linear_search(one->spare_from, "*") ||
+           absl::c_linear_search(one->spare_from, InfoOf(kind).name);
+  };
   return (RoleOf(row) != NodeRole::kServer &&
           InfoOf(kind).breaks != FaultClass::kPartition) ||
-         absl::c_linear_search(row.spare_from, "*") ||
-         absl::c_linear_search(row.spare_from, InfoOf(kind).name);
+         absl::c_any_of(HitWith(s, row, kind), excludes);
 }
 
 // Returns false if the fault must be dropped.
@@ -72,7 +103,7 @@ bool AvoidSparedNodes(Draw* draw, const Scenario& s, FaultSpec* fault) {
   std::vector<Target> allowed;
   bool any_leader = true;
   for (const GuestSpec& row : Programs(s).guests) {
-    const bool spared = Spares(row, fault->kind);
+    const bool spared = Spares(s, row, fault->kind);
     any_leader &= !spared || row.leader_says.empty();
     for (const std::string& name : row.nodes) {
       if (!spared) allowed.push_back(Target::Node(NodeNamed(s, name)));
@@ -162,7 +193,7 @@ std::vector<NodeId> NodesFor(const Scenario& s,
   std::vector<NodeId> nodes;
   for (const GuestSpec& row : Programs(s).guests) {
     const auto is_excluded = [&](FaultKind kind) {
-      return Spares(row, kind) ||
+      return Spares(s, row, kind) ||
              (s.fuzz && absl::c_linear_search(s.fuzz->exclude, kind));
     };
     if (!fits(row) || absl::c_any_of(kinds, is_excluded)) continue;

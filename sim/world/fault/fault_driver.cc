@@ -217,9 +217,7 @@ void FaultDriver::OnMark(void* driver, Mark mark, NodeId node) {
 void FaultDriver::OnEvent(FaultEvent event, NodeId node) {
   if (event == FaultEvent::kNodeDown) {
     for (const Fault& fault : faults_) {
-      if (fault.state == State::kInForce && fault.injector != nullptr) {
-        fault.injector->OnNodeDown(node);
-      }
+      if (fault.injector != nullptr) fault.injector->OnNodeDown(node);
     }
   }
   for (const std::size_t i : by_event_[std::size_t(event)]) Occurred(i, node);

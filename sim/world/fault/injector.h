@@ -27,7 +27,7 @@ class Injector {
   virtual void Begin() = 0;
   // Ends lasting effects. Called at most once, after Begin.
   virtual void End() = 0;
-  // A node has died between Begin and End, by any fault.
+  // A node has died after Begin, by any fault.
   virtual void OnNodeDown(NodeId /*node*/) {}
   // For an operator command. True if Begin has changed nothing, and the command
   // is still to be carried out.

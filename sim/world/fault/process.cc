@@ -92,18 +92,27 @@ class DeathInjector : public Injector {
       if (IsOldestDeath(faults)) faults.oldest_death_ended = now();
       faults.Remove(&context_.fault->pinned);
       if (shuts_down() && context_.cluster->Up(node)) {
+        // A container keeps the rest of its grace period.
+        if (context_.cluster->IsContainer(node)) {
+          stopping_.push_back(node);
+          continue;
+        }
         context_.cluster->Kill(node, Death::kProcess, {});
       }
-      if (recreates()) {
-        recreated_.push_back(
-            absl::StrCat(NodeName(node), " got ",
-                         context_.cluster->Recreate(
-                             node, context_.fault->pinned.keep_root)));
-      }
-      // Another fault may still keep the node down.
-      if (StateOf(faults) >= NodeState::kCrashed) continue;
-      if (!context_.cluster->Up(node)) context_.cluster->Restart(node);
+      BringBack(node);
     }
+  }
+
+  void OnNodeDown(NodeId node) override {
+    if (std::erase(stopping_, node) == 0) return;
+    const auto bring_back = [](void* self, std::uint64_t id) {
+      static_cast<DeathInjector*>(self)->BringBack(NodeId(std::uint32_t(id)));
+    };
+    context_.cluster->world().Schedule({.at = now(),
+                                        .kind = EventKind::kCluster,
+                                        .fn = bring_back,
+                                        .object = this,
+                                        .arg = node.value()});
   }
 
   FaultEffect effect() const override {
@@ -158,6 +167,19 @@ class DeathInjector : public Injector {
     return context_.fault->pinned.kind == FaultKind::kShutdown || recreates();
   }
   Nanos now() const { return context_.cluster->world().now(); }
+  void BringBack(NodeId node) {
+    FaultTarget& cluster = *context_.cluster;
+    if (cluster.Up(node)) return;
+    if (recreates()) {
+      recreated_.push_back(absl::StrCat(
+          NodeName(node), " got ",
+          cluster.Recreate(node, context_.fault->pinned.keep_root)));
+    }
+    // Another fault may still keep the node down.
+    if (StateOf(context_.FaultsOn(node)) < NodeState::kCrashed) {
+      cluster.Restart(node);
+    }
+  }
   // True if the fault can destroy something on the node. A node that is down
   // may still have a page cache or a disk to lose.
   bool Reaches(NodeId node) const {
@@ -185,6 +207,7 @@ class DeathInjector : public Injector {
   InjectorContext context_;
   std::vector<NodeId> down_;          // nodes that this fault keeps down
   std::vector<NodeId> already_down_;  // those of them that had nothing to lose
+  std::vector<NodeId> stopping_;      // still running when the fault ended
   std::uint64_t prolonged_ = 0;       // Prolonged() when the fault ended
   bool ended_process_ = false;        // this fault killed a running node
   std::uint64_t silent_losses_ = 0;   // wipes that forced a group to old data

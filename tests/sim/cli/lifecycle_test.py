@@ -46,10 +46,10 @@ class Starts(images_test.WithImages):
 
 
 class Stops(images_test.WithImages):
-    def stop(self, code, run, signal="TERM", flush="0", config=None, **keys):
+    def stop(self, code, run, signal="TERM", flush="0", config=None, fault=None, **keys):
         server = f"trap 'sleep {flush}; >/data/flushed; exit 0' {signal}; while :; do sleep 0.2; done"
-        return self.run_text(code, guests("app", image=self.image(**config or {}), run=run, **keys) + file("server.sh", server) +
-                             faults({"at": "500ms", "do": "shutdown", "node": "app", "for": "14s"}) +
+        return self.run_text(code, guests("app", image=self.image(**config or {}), run=run, volumes=["/data"], **keys) + file("server.sh", server) +
+                             faults({"at": "500ms", "do": "shutdown", "node": "app", "for": "14s"} | (fault or {})) +
                              command("test -e /data/flushed", node="app"), "--set", "run.length=15s", "--log", "node")
 
     def test_only_the_entry_point_gets_the_signal(self):
@@ -64,6 +64,11 @@ class Stops(images_test.WithImages):
         self.stop(0, "exec sh /files/server.sh", "INT", config={"StopSignal": "SIGINT"})
         self.stop(0, "exec sh /files/server.sh", "USR1", config={"StopSignal": "SIGINT"}, stop_signal="SIGUSR1")
         self.assertIn("unknown signal", self.stop(2, IDLE, stop_signal="SIGNAL"))
+
+    def test_the_end_of_the_fault_does_not_shorten_the_grace_period(self):
+        for fault in {"for": "1s"}, {"do": "recreate", "for": "1s"}, {"at": "14s", "for": "500ms"}:
+            self.stop(0, "exec sh /files/server.sh", flush="3", fault=fault)
+            self.stop(1, "exec sh /files/server.sh", flush="11", fault=fault)
 
     def test_a_kill_follows_after_the_grace_period(self):
         self.stop(1, "exec sh /files/server.sh", flush="11")
@@ -223,6 +228,20 @@ class Recreate(images_test.WithImages):
         dumps = [test_util.wringer("fuzz", scenario, "--dump", "--seed", str(seed), cwd=self.folder, env={"WRINGER_CACHE": self.path("cache")}).stdout
                  for seed in range(8, 8 * 41, 8)]  # these seeds need no probe run
         return [fault for dump in dumps for fault in tomllib.loads(dump)["faults"].get("timeline", [])]
+
+    def test_an_excluded_fault_does_not_reach_a_node_through_its_disk(self):
+        def container(name, *volumes, **keys):
+            return guests(name, image=self.image(), run=IDLE, volumes=list(volumes), **keys)
+        text = (container("a", "x:/x", exclude_faults=["power-loss"]) + container("b", "x:/x", "y:/y") + container("c", "y:/y") +
+                container("apart", "z:/z") + command("true", node="a"))
+        hit = {str(fault["node"]) for fault in self.generated(text) if fault["do"] == "power-loss"}
+        self.assertEqual(hit - {"same"}, {"apart"})
+
+    def test_a_container_has_only_the_volumes_that_are_named(self):
+        text = command("mkdir -p /data; echo >/data/file", at="start", node="api", name="write") + command("test -e /data/file", node="api")
+        image = self.image(base=images_test.tar_of(images_test.programs("sh", "sleep", "mkdir")))
+        for code, volumes in (1, []), (0, ["/data"]):
+            self.run_text(code, guests("api", image=image, run=IDLE, volumes=volumes) + text + faults(self.RECREATE))
 
     def test_only_what_can_survive_it_is_generated(self):
         def container(name, **keys):

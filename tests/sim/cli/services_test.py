@@ -30,6 +30,8 @@ def table(kind, **keys):
 
 
 def guests(*nodes, **keys):
+    if "image" in keys and "/data" in keys.get("run", ""):
+        keys.setdefault("volumes", ["/data"])
     return table("[[guests]]", nodes=list(nodes), **keys)
 
 

@@ -416,6 +416,7 @@ class ComposeConverter {
     const std::string target = Unescaped(TextMember(volume, "target"));
     const std::string where = absl::StrCat(name, ": the volume at ", target);
     const bool read_only = Member(volume, "read_only").boolean;
+    if (type == "bind") NoteNestedSources(where, source, read_only);
     if (!target.starts_with('/') || !CanBeMountPoint(target)) {
       if (target != "/dev/shm")
         Unsupported(where, "skipped, because nothing can be mounted there");
@@ -447,6 +448,26 @@ class ComposeConverter {
                                               path, ":", target,
                                               read_only ? ":ro" : ""));
       result_.volume_sources.insert(path);
+    }
+  }
+
+  // Only equal sources are shared.
+  void NoteNestedSources(Slice where, Slice source, bool read_only) {
+    StringSet parents;
+    for (const Json& service : services_.items) {
+      for (const Json& volume : Member(service, "volumes").items) {
+        const Slice other = TextMember(volume, "source");
+        if (absl::StartsWith(source, absl::StrCat(other, "/")) &&
+            !other.empty() &&
+            !(read_only && Member(volume, "read_only").boolean)) {
+          parents.insert(SourcePath(other));
+        }
+      }
+    }
+    for (const std::string& parent : parents) {
+      Unsupported(where,
+                  absl::StrCat("writes are not shared with the mount of \"",
+                               parent, "\", which contains it"));
     }
   }
 

@@ -169,6 +169,15 @@ TEST(Compose, ListsAllThatItLeavesOut) {
   EXPECT_EQ(a.mounts, Texts{".:/three"});
 }
 
+TEST(Compose, SaysThatNestedBindMountsAreNotShared) {
+  EXPECT_EQ(Convert(R"(
+      "a": {"image": "a", "volumes": [{"type": "bind", "source": "/srv/d", "target": "/d"}]},
+      "b": {"image": "a", "volumes": [{"type": "bind", "source": "/srv/d/out", "target": "/in"}]})")
+                .unsupported,
+            (Texts{"b: the volume at /in: writes are not shared with the mount "
+                   "of \"/srv/d\", which contains it"}));
+}
+
 TEST(Compose, OnlyValuesFromTheEnvironmentMayBeSecrets) {
   const auto converted = ConvertCompose(
       {.json = R"({"services": {"db": {"image": "a",
