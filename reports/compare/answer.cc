@@ -154,7 +154,8 @@ std::string RecommendationAt(const Comparison& comparison, Slice load) {
   std::vector<std::string> ids;
   for (const Measure measure : comparison.best) ids.push_back(Info(measure).id);
   return absl::StrCat("No clear difference in ", absl::StrJoin(ids, " or "),
-                      " between ", Listed(names), ".");
+                      " between ", Listed(names),
+                      ": they are within chance or the simulator's accuracy.");
 }
 
 // The faults that were planned, and what became of them.
@@ -227,20 +228,24 @@ std::string Recommendation(const Comparison& comparison) {
 }
 
 std::vector<std::string> RiskNotes(const Comparison& comparison) {
+  std::vector<std::pair<int, std::size_t>> order;
+  for (std::size_t i = 0; i < comparison.cells.size(); ++i) {
+    const ComparedCell& cell = comparison.cells[i];
+    if (cell.risk.empty()) continue;
+    const bool chosen =
+        !comparison.best.empty() &&
+        absl::c_linear_search(Choose(comparison, cell.load).cells, i);
+    order.emplace_back((chosen ? 0 : 2) + (cell.may_lose_writes ? 0 : 1), i);
+  }
+  absl::c_sort(order);
   NamesByText risks;
-  for (const bool only_chosen : {true, false}) {
-    for (std::size_t i = 0; i < comparison.cells.size(); ++i) {
-      const ComparedCell& cell = comparison.cells[i];
-      if (cell.risk.empty()) continue;
-      if (!only_chosen ||
-          absl::c_linear_search(Choose(comparison, cell.load).cells, i)) {
-        risks.Add(cell.risk, cell.design.empty() ? cell.name : cell.design);
-      }
-    }
+  for (const auto& [rank, i] : order) {
+    const ComparedCell& cell = comparison.cells[i];
+    risks.Add(cell.risk, cell.design.empty() ? cell.name : cell.design);
   }
   std::vector<std::string> notes;
   for (const auto& [risk, names] : risks.groups()) {
-    notes.push_back(absl::StrCat(Listed(names), " ", risk, "."));
+    notes.push_back(absl::StrCat(Listed(names), ": ", risk, "."));
   }
   return notes;
 }

@@ -17,7 +17,7 @@ namespace wringer::reports {
 std::string Recommendation(const Comparison& comparison);
 
 // One sentence for each ComparedCell::risk, with the designs that have it. That
-// of a recommended design comes first.
+// of a recommended design comes first, then those about lost writes.
 std::vector<std::string> RiskNotes(const Comparison& comparison);
 
 // The designs that cannot be recommended, each with the reasons.

@@ -84,6 +84,7 @@ struct ComparedCell {
   // What the design allows and another one does not, even if no run showed it:
   // "may lose acknowledged writes after a power loss". May be empty.
   std::string risk{};
+  bool may_lose_writes = false;  // that is part of `risk`
   // The two parts of `name`: "lsm" and "count 1000". `load` is empty if no axis
   // is a load.
   std::string design{};

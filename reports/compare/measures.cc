@@ -145,7 +145,7 @@ constexpr MeasureInfo kMeasures[] = {
     {"cache_hits", "cache hits",
      "share of the blocks or pages that the storage engines found in their own "
      "caches",
-     Unit::kShare, kMore, kAbsolute, kMedian, kModel, kIfItDiffers},
+     Unit::kShare, kMore, kAbsolute, kMedian, kModel, kNever},
     {"disk_used", "disk space",
      "used by the files of all nodes when the load ends", Unit::kBytes, kLess,
      kRelative, kMedian, kCounted, kIfItDiffers},

@@ -138,15 +138,17 @@ std::optional<Measure> BottleneckOf(const ComparedCell& cell) {
   using enum Measure;
   // The engine is also busy while it waits for saturated hardware. Syncs come
   // last, because under group commit one is nearly always in progress.
-  for (const std::vector<Measure>& layer :
-       {std::vector{kCpuBusy, kDiskBusy, kNetworkBusy},
-        {kEngineReadsBusy, kEngineWritesBusy},
-        {kSyncsBusy}}) {
-    const auto busy = [&cell](Measure one) {
-      return SpreadOf(cell, one).figure;
-    };
-    const Measure busiest = std::ranges::max(layer, {}, busy);
-    if (busy(busiest) >= kSaturated) return busiest;
+  const std::vector<Measure> layers[] = {{kCpuBusy, kDiskBusy, kNetworkBusy},
+                                         {kEngineReadsBusy, kEngineWritesBusy},
+                                         {kSyncsBusy}};
+  const auto busy = [&cell](Measure one) { return SpreadOf(cell, one).figure; };
+  // A closed loop may wait for several resources in turn, and saturate none.
+  constexpr std::int64_t kMostOfTheTime = 500'000;
+  for (const std::int64_t least : {kSaturated, kMostOfTheTime}) {
+    for (const std::vector<Measure>& layer : layers) {
+      const Measure busiest = std::ranges::max(layer, {}, busy);
+      if (busy(busiest) >= least) return busiest;
+    }
   }
   return std::nullopt;
 }

@@ -31,7 +31,7 @@ Spread SpreadOf(const ComparedCell& cell, Measure measure);
 bool Blurred(const MeasureInfo& info, std::int64_t a, std::int64_t b);
 
 // The resource that limits the throughput of the design, as its measure of
-// utilization. Nullopt if none is saturated.
+// utilization. Nullopt if each is idle for most of the time.
 std::optional<Measure> BottleneckOf(const ComparedCell& cell);
 
 // Returns two 0-based indexes into `n` sorted runs. The median over all

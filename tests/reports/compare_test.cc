@@ -134,7 +134,8 @@ TEST(Choice, ALaterMeasureOnlyBreaksTies) {
   c.cells.push_back(c.cells[1]);
   c.cells[2].name = c.cells[2].design = "memory";
   EXPECT_EQ(Recommendation(c),
-            "No clear difference in write_p99 between lsm and memory.");
+            "No clear difference in write_p99 between lsm and memory: they are "
+            "within chance or the simulator's accuracy.");
   c.best.push_back(Measure::kDiskUsed);
   for (std::size_t i = 0; i < c.cells.size(); ++i) {
     SetAll(Measure::kDiskUsed, std::int64_t(i + 1) << 20, &c.cells[i]);
@@ -175,7 +176,16 @@ TEST(Choice, TheRiskOfTheRecommendedDesignComesFirst) {
   c.cells[1].risk = "may lose acknowledged writes";
   c.needs.emplace_back();
   ASSERT_EQ(ParseNeed("write_p99<1s", &c.needs[0]), "");
-  EXPECT_EQ(RiskNotes(c)[0], "lsm may lose acknowledged writes.");
+  EXPECT_EQ(RiskNotes(c)[0], "lsm: may lose acknowledged writes.");
+}
+
+TEST(Choice, WithoutARecommendationLostWritesComeFirst) {
+  Comparison c = TwoEngines();
+  c.best.clear();
+  c.cells[0].risk = "may return stale values";
+  c.cells[1].risk = "may lose acknowledged writes";
+  c.cells[1].may_lose_writes = true;
+  EXPECT_EQ(RiskNotes(c)[0], "lsm: may lose acknowledged writes.");
 }
 
 TEST(Choice, ADeadClusterIsOutWhateverItsReason) {
@@ -240,8 +250,10 @@ TEST(Choice, IsMadeForEachLoad) {
 
 TEST(Bottleneck, IsInTheFirstLayerThatIsSaturated) {
   ComparedCell cell = TwoEngines().cells[0];
-  SetAll(Measure::kCpuBusy, 790'000, &cell);
+  SetAll(Measure::kCpuBusy, 490'000, &cell);
   EXPECT_EQ(BottleneckOf(cell), std::nullopt);
+  SetAll(Measure::kCpuBusy, 790'000, &cell);
+  EXPECT_EQ(BottleneckOf(cell), Measure::kCpuBusy);
   SetAll(Measure::kSyncsBusy, 1'000'000, &cell);
   EXPECT_EQ(BottleneckOf(cell), Measure::kSyncsBusy);
   SetAll(Measure::kEngineWritesBusy, 950'000, &cell);

@@ -179,6 +179,11 @@ void Applier::Run() {
   }
 }
 
+Nanos Applier::busy_time() const {
+  return busy_time_ +
+         (entry_began_ ? env_->clock->Monotonic() - *entry_began_ : 0);
+}
+
 Nanos Applier::EntryTimeWith(Nanos took) const {
   return entry_time_ + (took - entry_time_) / (timed_entries_ + 1);
 }

@@ -77,8 +77,8 @@ class Applier {
   }
   // The time to execute the entries up to `index`, at the recent speed.
   Nanos TimeToReach(LogIndex index) const;
-  // The total time that executing entries has taken.
-  Nanos busy_time() const { return busy_time_; }
+  // The total time that executing entries has taken, until now.
+  Nanos busy_time() const;
   // 0 if the replica keeps no digest.
   std::uint64_t state_digest() const { return digest_.value(); }
   // Payload of the last executed kConfig entry, which lists the group's

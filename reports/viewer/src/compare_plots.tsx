@@ -95,12 +95,14 @@ export function Timelines({ doc }: { doc: Comparison }) {
   const [seed, choose] = useState(0);
   const runs = doc.cells.map((c) => c.timelines[seed]);
   const totals = (run: Timeline) => run.writes.map((writes, i) => writes + run.reads[i]);
-  const top = Math.max(1, ...runs.flatMap(totals));
+  // A burst after an outage is clipped, or it would flatten everything else.
+  const rates = runs.flatMap(totals).filter((rate) => rate > 0).sort((a, b) => a - b);
+  const top = Math.max(1, Math.min(rates.at(-1) ?? 0, 2 * (rates[Math.floor(0.9 * rates.length)] ?? 0)));
   const end = Math.max(1, ...runs.map((run) => run.period_ns * run.writes.length));
   const [width, height] = [1000, 60];
   const x = (ns: number) => width * ns / end;
-  const area = (run: Timeline, rates: number[]) =>
-    `M0 ${height}${rates.map((rate, i) => `V${height * (1 - rate / top)}H${x((i + 1) * run.period_ns)}`).join('')}V${height}Z`;
+  const area = (run: Timeline, shown: number[]) =>
+    `M0 ${height}${shown.map((rate, i) => `V${height * Math.max(0, 1 - rate / top)}H${x((i + 1) * run.period_ns)}`).join('')}V${height}Z`;
   const share = (ns: number) => `${100 * ns / end}%`;
   // The targets and times of a fault may differ between the designs.
   const labels = (run?: Timeline) => JSON.stringify(run?.faults.map((f) => [f.text, Math.round(x(f.from_ns) / 10)]));

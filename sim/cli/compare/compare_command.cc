@@ -246,8 +246,9 @@ class Compare {
     c_.left_out = matrix_.left_out;
     c_.baseline = matrix_.baseline;
     c_.curve_axis = CurveAxis();
+    const int code = SetGoals(base->matrix.value_or(sim::MatrixSpec()));
     AddCells();
-    return SetGoals(base->matrix.value_or(sim::MatrixSpec()));
+    return code;
   }
 
   void AddCells() {
@@ -255,9 +256,13 @@ class Compare {
     for (const sim::DesignCell& cell : matrix_.cells) {
       designs.push_back(cell.scenario);
     }
-    const std::vector<sim::Risk> risks =
-        known_design_ ? sim::RisksOf(designs)
-                      : std::vector<sim::Risk>(designs.size());
+    std::vector<sim::Risk> risks(designs.size());
+    // A recommendation comes with all risks, also those that all designs share.
+    if (known_design_ && c_.best.empty()) {
+      risks = sim::RisksOf(designs);
+    } else if (known_design_) {
+      std::ranges::transform(designs, risks.begin(), sim::RiskOf);
+    }
     const auto is_load = [this](std::size_t axis) {
       return sim::IsLoad(matrix_.axes[axis]);
     };
@@ -272,6 +277,7 @@ class Compare {
                                    ShellQuoted(options_.scenario),
                                    sim::SetFlags(cell.settings)),
            .risk = sim::RiskText(risk),
+           .may_lose_writes = risk.loses != 0,
            .design = NameOfPart(cell, std::not_fn(is_load)),
            .load = NameOfPart(cell, is_load),
            .position = x ? *sim::NumberIn(cell.labels[*x]) : 0,

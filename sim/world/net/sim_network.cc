@@ -140,9 +140,7 @@ std::vector<Nanos> SimNetwork::SendingTimes() const {
   const auto add = [&](Nanos total, Nanos free) {
     times.push_back(total - std::clamp<Nanos>(free - world_->now(), 0, total));
   };
-  for (std::uint32_t i = 0; i < server_count_; ++i) {
-    add(parties_[i].sending, parties_[i].port_free);
-  }
+  for (const Party& party : parties_) add(party.sending, party.port_free);
   for (const Link& link : links_) add(link.sending, link.line_free);
   return times;
 }

@@ -123,7 +123,7 @@ class SimNetwork {
   // Messages that have arrived at `party` but wait because it is paused or
   // busy.
   std::uint64_t WaitingFor(NodeId party) const;
-  // The time that each server's port, and then each link, has spent sending.
+  // The time that each party's port, and then each link, has spent sending.
   std::vector<Nanos> SendingTimes() const;
   bool Connected(NodeId from, NodeId to) const;  // no cut in force
 

@@ -67,7 +67,7 @@ workload.pace = "closed 20ms"
                                   "--set", "faults.timeline.0.optional=true", "--best", "throughput", seconds=10))
 
     def test_the_answer_says_what_one_dead_node_stops(self):
-        self.assertIn("sync may stop accepting writes while one node is down",
+        self.assertIn("sync: may stop accepting writes while one node is down",
                       self.answer([], "--axis", "replication.primary_backup.ack=semi-sync,sync"))
 
     def test_a_recommended_design_is_not_refused_too(self):
@@ -98,7 +98,7 @@ workload.pace = "closed 20ms"
     def test_a_crash_of_a_node_that_is_down_was_not_tried(self):
         faults = ('faults.timeline = [{ at = "400ms", do = "power-loss", node = "n3", for = "1s" }, '
                   '{ at = "500ms", do = "crash", node = "n3", for = "100ms" }]')
-        self.assertIn("Not tested: a crash, a network partition", self.answer([faults], *self.ACK, "-v"))
+        self.assertIn("Not tested: a crash, a network partition", self.answer([faults], *self.ACK, "-v", seconds=2))
 
     def test_a_load_that_only_one_design_can_run_keeps_the_other_answers(self):
         text = self.answer([], "--axis", "replication.model=quorum,raft",
@@ -133,7 +133,7 @@ class Command(test_util.InScratch):
         return data, data["cells"][0]
 
     def test_a_transaction_that_fails_while_it_reads_may_be_a_write(self):
-        _, cell = self.one_run("failed-transactions")
+        _, cell = self.one_run("failed-transactions", "--set", "workload.pace=open 500/s", "--set", "workload.clients=64")
         self.assertGreater(median(cell, "write_outage"), 2e9)
         self.assertGreater(median(cell, "read_outage"), 1e9)
 
@@ -219,9 +219,10 @@ class Brevity(test_util.InScratch):
             self.assertNotIn("Recommended", text)
 
     def test_a_design_that_may_lose_writes_is_named(self):
-        _, data = compare(self.tiny, "--seeds", "6", "--axis", "wal.sync=group,none", "--best", "write_p50")
+        _, data = compare(self.tiny, "--seeds", "6", "--axis", "wal.sync=group,none", "--best", "write_p50",
+                          "--set", "replication.primary_backup.acked_by=remote-write")
         self.assertEqual(data["head"], "Recommended: none, by write_p50.")
-        self.assertRegex(data["risks"][0], "^none may lose acknowledged writes .*a power loss")
+        self.assertRegex(data["risks"][0], "^none.*: may lose acknowledged writes .*a power loss")
 
     def test_options_that_an_axis_uses_get_no_warning(self):
         done, _ = compare(self.write("lsm.toml", test_util.TINY + "[storage.lsm]\nbloom_bits = 8\n"), "--seeds", "1",
@@ -372,7 +373,7 @@ class Cases(test_util.InScratch):
     def test_raft_with_two_voters_is_riskier(self):
         _, data = compare(self.tiny, "--seeds", "1", "--set", "replication.model=raft",
                           "--set", "run.length=1s", "--axis", "cluster.nodes=2,3")
-        self.assertRegex(data["risks"][0], "^nodes 2 .*may stop accepting writes")
+        self.assertRegex(data["risks"][0], "^nodes 2: .*may stop accepting writes")
 
     def test_a_design_that_no_fault_hit_does_not_win_without_a_remark(self):
         _, data = compare(self.tiny, "--seeds", "6", "--set", "run.length=600ms", "--best", "write_availability",
@@ -508,7 +509,7 @@ class Estimates(unittest.TestCase):
     def test_write_skew_is_a_risk_although_no_run_showed_it(self):
         _, data = compare("scenarios/questions/isolation.toml", "--seeds", "1",
                           "--set", "workload.mix.multi=1", "--set", "run.length=300ms")
-        self.assertRegex(" ".join(data["risks"]), "snapshot .*write skew")
+        self.assertRegex(" ".join(data["risks"]), "snapshot: .*write skew")
 
     def test_a_witness_leaves_one_copy_only_while_a_node_is_down(self):
         _, data = compare("scenarios/questions/nines-a-year.toml", "--seeds", "1", "--a-year", RATES,
@@ -523,7 +524,7 @@ class Estimates(unittest.TestCase):
 
 ONE_NODE = """name = "one node"
 defaults = "wringerd"
-run.length = "200ms"
+run.length = "500ms"
 cluster.nodes = 1
 storage = { scrub = "0B", btree.cache = "64KiB", lsm.cache = "64KiB" }
 disk.page_cache = "64KiB"
@@ -574,7 +575,7 @@ class Measurements(test_util.InScratch):
         reads = *UNCACHED, "workload.mix.put=0", "workload.mix.get=1", "workload.clients=64"
         for expected, settings in (("network_busy", ["network.bandwidth=1Mbit/s"]),
                                    ("disk_busy", ["disk.device=hdd-7200"]),
-                                   ("engine_writes_busy", [*UNCACHED, "workload.clients=32"]),
+                                   ("engine_writes_busy", [*UNCACHED, "workload.clients=32", "disk.device=cloud-volume", "run.length=1s"]),
                                    ("engine_reads_busy", [*reads, "cluster.server_tuning=false"])):
             cell, = self.cells("storage.engine=btree", *settings)
             self.assertEqual(cell["bottleneck"], expected, cell)
