@@ -110,7 +110,7 @@ class Cluster:
     def status(self):
         """{"n1": {"state": "serving", "leads": True, "pid": 17, ...}, ...}"""
         text = self.deploy("status", "--json", check=False)[1]
-        text = text[text.index("{"):]  # ssh may have complained before
+        text = text[text.index('{"'):]  # warnings may come before
         return {node["node"]: node for node in json.loads(text)["nodes"]}
 
     def leader(self):

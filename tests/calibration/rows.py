@@ -245,7 +245,8 @@ def queue_latency(load):
                      "network.profile=perfect", "overload.protection=false", "workload.clients=64",
                      f"workload.pace=open {round(1000 * load)}/s",
                      f"run.length={round(5 / (1 - load))}s")
-    return statistics.mean(latencies(history, "put"))
+    # At first, the writes also wait for the sessions to be opened.
+    return statistics.mean(end - begin for begin, end, _ in operations(history, "put") if begin > 1000)
 
 
 def amplification_per_level():
@@ -332,7 +333,8 @@ ROWS = [
         lambda: [craq_speedup(nodes) for nodes in (3, 5, 7)]),
     Row("Writes/s with group commit, for 1, 16 and 64 clients", "Clients ÷ time of one commit",
         [1000 * clients / SATA_COMMIT_MS for clients in (1, 16, 64)],
-        lambda: [group_commit(clients) for clients in (1, 16, 64)]),
+        lambda: [group_commit(clients) for clients in (1, 16, 64)],
+        miss="The formula leaves out the CPU time of the node, which grows with the group"),
     Row("Mean latency in ms at 30, 60 and 85% load", "The M/D/1 queue",
         [1 + load / (2 * (1 - load)) for load in (0.3, 0.6, 0.85)],
         lambda: [queue_latency(load) for load in (0.3, 0.6, 0.85)]),
@@ -351,7 +353,7 @@ ROWS = [
     Row("CPU time in µs of a read in SQLite, beyond the memory engine",
         "Our benchmarks, to which the model is fitted", [13.3], extra_cpu_of_sqlite),
     Row("Random writes/s of 4 KiB on a hard disk", "Data sheets, to which the model is fitted",
-        [(350, 550)], lambda: parts()["scattered_writes"], 0),
+        [(350, 550)], lambda: parts()["scattered_writes"]),
     Row("MB/s of parallel reads: SATA SSD, cloud volume, NVMe SSD", "The bandwidth of the presets",
         [550, 250, 7000], lambda: parts()["parallel_reads"]),
     Row('Median write in ms with `wal.sync = "interval"`', "One round trip", [ROUND_TRIP_MS],
