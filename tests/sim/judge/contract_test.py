@@ -100,6 +100,8 @@ class ContractTest(unittest.TestCase):
         text = keys if isinstance(keys, str) else "".join(
             f"{key} = {toml(value)}\n" for key, value in (BASE | keys).items())
         pathlib.Path(self.directory, "s.toml").write_text(text, encoding="utf-8")
+        if not command.startswith("scenario"):
+            flags += ("--reruns", 0)  # only the verdict matters here
         return subprocess.run([PROGRAM, *command.split(), "s.toml", *map(str, flags)], cwd=self.directory,
                               env=os.environ | {"NO_COLOR": "1"}, capture_output=True, text=True, check=False)
 
@@ -335,7 +337,7 @@ class Steps(ContractTest):
             done = self.call(command, keys, *flags)
             self.assertEqual(done.returncode, 4, done.stdout)
             self.assertIn('step "never"', done.stdout)
-        done = self.call("fuzz", keys, "--seeds", 2, "--reruns", 0)
+        done = self.call("fuzz", keys, "--seeds", 2)
         self.assertIn('step "never" happened in 0 of 3 runs', done.stdout)
         # The store of the programs does not survive a torn write.
         self.assertIn(done.returncode, (1, 4) if SYSTEM == "programs" else (4,), done.stdout)
