@@ -222,7 +222,7 @@ class Banned(LintTest):
     def test_every_id_of_the_table_has_a_plant(self):
         table = lint_util.load_table(lint_util.HERE.parent.parent, "banned.toml")
         # The tests below plant these.
-        elsewhere = {"catch-all", "own-run", "switched-off-test"}
+        elsewhere = {"catch-all", "instruction-set", "own-run", "switched-off-test"}
         self.assertEqual({w["id"] for w in table["word"]} - elsewhere,
                          self.PLANTS.keys() - {"pointer-print", "two-draws",
                                                "hash-iteration"})
@@ -265,6 +265,12 @@ void H() { for (int x : sorted) { Use(clock_->time()); } }
         for code in "auto r = sim::Run(s, o);", "return Run(*s, o);":
             self.tree.write("sim/cli/a.cc", code)
             self.expect_finding("banned", "[own-run]")
+
+    def test_only_the_cpu_module_names_registers(self):
+        self.tree.write("sim/linux/cpu/a.cc", "user_regs_struct registers;\n")
+        self.expect_clean("banned")
+        self.tree.write("sim/linux/host/a.cc", "user_regs_struct registers;\n")
+        self.expect_finding("banned", "[instruction-set]")
 
     def test_an_exception_waives_and_an_idle_one_is_an_error(self):
         self.tree.append("engine/base/a.cc", "std::mutex m;\n")

@@ -57,7 +57,7 @@ TEST(JUnit, WhatXmlCannotSayIsEscapedOrReplaced) {
   suite.cases[0].failure_text = "zero \x01 & <tag>";
   const std::string xml = JUnitXml(suite);
   EXPECT_TRUE(Has(xml, "name=\"a&lt;b&gt;&amp;&quot;c&quot;\"")) << xml;
-  EXPECT_TRUE(Has(xml, ">zero ? &amp; &lt;tag&gt;</failure>")) << xml;
+  EXPECT_TRUE(Has(xml, ">zero \\x01 &amp; &lt;tag&gt;</failure>")) << xml;
 }
 
 TEST(JUnit, TheDocumentIsUtf8WhateverAProgramPrinted) {

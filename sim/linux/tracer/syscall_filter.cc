@@ -10,8 +10,8 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-// Before glibc 2.36, this header conflicts with sys/mount.h unless it is
-// second. The unity build puts this file together with users of sys/mount.h.
+// Before glibc 2.36, this header must come after the one that declares mount().
+// The unity build puts this file together with users of that one.
 #include <linux/fs.h>
 
 #include <cerrno>

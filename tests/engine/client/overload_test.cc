@@ -1,4 +1,4 @@
-// What a client does about nodes that are overloaded or silent.
+// What a client does about nodes that are overloaded, silent or gone.
 #include "tests/engine/client/client_fixture.h"
 
 namespace wringer::client {
@@ -165,6 +165,54 @@ TEST_F(ClientTest, ARequestForLocksWaitsForHalfOfItsDeadline) {
   EXPECT_GE(done_[0].returned - done_[0].called, options_.deadline / 2);
   EXPECT_LE(done_[0].returned - done_[0].called,
             options_.deadline / 2 + 2 * wait);
+}
+
+TEST_F(ClientTest, LooksForANewLeaderAsSoonAsTheConnectionBreaks) {
+  options_.max_attempts = 2;
+  Start();
+  Submit(1);
+  const Sent first = Take();
+  receiver_->OnDisconnected(first.to);
+  ASSERT_EQ(sent_.size(), 1u);
+  // The other nodes name the dead leader until they have elected a new one.
+  int attempts = 0;
+  for (int ms = 0; ms < 250; ++ms, Wait(kMillisecond)) {
+    for (; !sent_.empty(); ++attempts) {
+      const Sent sent = Take();
+      EXPECT_EQ(sent.request.command.seq, first.request.command.seq);
+      sent.to == first.to ? receiver_->OnDisconnected(sent.to)
+                          : Answer(sent, Outcome::kNotLeader, first.to);
+    }
+  }
+  EXPECT_LT(attempts, 30);
+  Wait(32 * kMillisecond);
+  ASSERT_EQ(sent_.size(), 1u);
+  Answer(Take());
+  EXPECT_EQ(done_.at(0).fate, Fate::kOk);
+}
+
+TEST_F(ClientTest, WithoutRetriesABrokenConnectionEndsOnlyOneWriteEarly) {
+  options_.max_attempts = 1;
+  options_.nodes = {NodeId{2}};
+  Start();
+  Submit(1);
+  receiver_->OnDisconnected(Take().to);
+  EXPECT_EQ(done_.at(0).fate, Fate::kUnknown);
+  Submit(2);
+  receiver_->OnDisconnected(Take().to);
+  EXPECT_EQ(done_.size(), 1u);
+  Wait(options_.attempt_timeout);
+  EXPECT_EQ(done_.at(1).fate, Fate::kUnknown);
+  EXPECT_TRUE(sent_.empty());
+}
+
+TEST_F(ClientTest, ABrokenConnectionDoesNotRepeatAWriteWithoutASession) {
+  options_.sessions = false;
+  Start();
+  Submit(1);
+  receiver_->OnDisconnected(Take().to);
+  EXPECT_TRUE(sent_.empty());
+  EXPECT_EQ(done_.at(0).fate, Fate::kUnknown);
 }
 
 }  // namespace

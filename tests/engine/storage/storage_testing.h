@@ -132,6 +132,10 @@ class EngineBoot {
   // Runs `body` on a fiber, and the node until it is idle.
   void Do(absl::AnyInvocable<void(StorageEngine&)> body) {
     node_.Run([this, &body] { body(*engine_); }, kMillisecond);
+    while (const Nanos busy = node_.runtime().cpu_time() - awaited_cpu_) {
+      awaited_cpu_ += busy;
+      node_.Wait(busy);
+    }
   }
   absl::Status Apply(const WriteBatch& batch, std::uint64_t seq,
                      Durability durability = Durability::kDurable) {
@@ -190,6 +194,7 @@ class EngineBoot {
 
  private:
   testing::TestNode node_;
+  Nanos awaited_cpu_ = 0;
   std::unique_ptr<StorageEngine> engine_;
   absl::StatusOr<RecoveryReport> report_ = absl::UnknownError("not opened");
 };

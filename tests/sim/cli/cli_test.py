@@ -376,8 +376,8 @@ survives = false
 
     def test_replay_names_another_version_of_a_library(self):
         with tempfile.TemporaryDirectory() as out:
-            wringer("run", ASYNC, "--no-expect", "--reruns", "0", "--out", out)
-            path, = glob.glob(out + "/latest/findings/*/capsule.toml")
+            wringer("run", ASYNC, "--set", 'mutants=["wal_ack_before_sync"]', "--reruns", "0", "--out", out)
+            path, = glob.glob(out + "/**/promise-*/capsule.toml", recursive=True)[:1]
             with open(path, encoding="utf-8") as file:
                 text = file.read()
             self.assertRegex(text, r"build *= .*, SQLite 3[.\d]+, zstd 1[.\d]+\)")

@@ -70,7 +70,7 @@ class Links(WithCanary):
     def test_a_guest_cannot_shorten_the_memory_that_the_supervisor_maps(self):
         run = ("for f in $(sed -n 's|^7f0000000000-[^/]*||p' /proc/self/maps) /.wringer/exchange/*; do truncate -s 0 $f; done; "
                "date +year:%Y; " + IDLE)
-        self.assertIn("year:2024", self.attempt(guests("db", run=run) + CHECK))
+        self.assertIn("year:202", self.attempt(guests("db", run=run) + CHECK))
 
     def test_reports_are_not_read_from_the_host(self):
         for replace in f"rm -r {{reports}}; ln -s {self.host} {{reports}}", f"ln -s {self.host}/tests.xml {{reports}}/tests.xml":

@@ -365,8 +365,7 @@ class Labs(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_a_replay_can_ignore_the_expectations_too(self):
-        repaired = ["replay", ASYNC, "--seed", "7", "--set", "run.length=4s",
-                    "--set", "replication.primary_backup.ack=sync"]
+        repaired = ["replay", ASYNC, "--seed", "7", "--set", "replication.primary_backup.ack=sync"]
         self.assertEqual(wringer(*repaired).returncode, 1)
         done = wringer(*repaired, "--no-expect")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

@@ -193,8 +193,8 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
         self.assertIn("2.9 s without writes", data["what"])
 
     def test_a_deleted_value_returns(self):
-        # With seed 17, the first loss is one that no client can see.
-        for options in [], ["--seed", "17"]:
+        # The first loss may be one that no client can see.
+        for options in [], ["--seed", "1"], ["--seed", "2"], ["--seed", "17"]:
             _, page = page_of("scenarios/gallery/tombstone-resurrection.toml",
                               *options)
             self.assertRegex(data_of(page)["what"],

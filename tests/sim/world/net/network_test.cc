@@ -210,11 +210,12 @@ TEST(NetworkCrash, ACrashedProcessResetsTheConnectionsOfClients) {
   net.RunFor(kSecond);
   EXPECT_EQ(net.c1.heard, (std::vector<Heard>{{kMillisecond, kN1, "last words"},
                                               {kMillisecond, kN1, "reset"}}));
+  const Nanos sent = net.world.now();
   net.c1.Send(kN1, "refused");
   net.n2.Send(kN1, "lost");
   net.RunFor(kSecond);
   EXPECT_EQ(net.c1.heard.back(),
-            (Heard{kSecond + 2 * kMillisecond, kN1, "reset"}));
+            (Heard{sent + 2 * kMillisecond, kN1, "reset"}));
   EXPECT_TRUE(net.n2.heard.empty());
 }
 

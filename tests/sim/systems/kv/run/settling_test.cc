@@ -82,7 +82,7 @@ TEST(SettlingTest, ALateWriteDoesNotCountFromTheEndOfTheLoad) {
   Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.workload.timeout = 3 * kSecond;
   scenario.faults.timeline = {
-      At("down", FaultKind::kCrash, kSecond,
+      At("down", FaultKind::kPowerLoss, kSecond,
          {Target::Node(NodeId(1)), Target::Node(NodeId(2)),
           Target::Node(NodeId(3))},
          100 * kMillisecond)};

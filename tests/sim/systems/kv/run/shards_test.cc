@@ -105,7 +105,7 @@ TEST(Shards, ClientsAskLessOftenWhileAMoveWaits) {
   Scenario scenario = Moving();
   scenario.run.length = 3 * kSecond;
   FaultSpec crash =
-      At("crash", FaultKind::kCrash, 0,
+      At("crash", FaultKind::kPowerLoss, 0,
          {Target::Node(NodeId{3}), Target::Node(NodeId{4})}, 2 * kSecond);
   crash.trigger.kind = FaultTrigger::Kind::kEvent;
   crash.trigger.event = FaultEvent::kShardFrozen;
