@@ -40,7 +40,7 @@ wringer_gate(crash gate_kernel crash 1000 8000 2000 8000)
 add_executable(gate_parts gate_parts.cc)
 target_link_libraries(gate_parts PRIVATE wringer_options engine_wal sim_disk
                                          sim_net)
-wringer_gate(replicated gate_parts replicated 16 750)
+wringer_gate(replicated gate_parts replicated 16 765)
 wringer_gate(disk gate_parts disk 4096 4300 4096 12288)
 wringer_gate(wal gate_parts wal 16 740)
 
