@@ -103,6 +103,10 @@ NodeId Router::Open(NodeId node, Nanos now) const {
     if (!IsShunned(open, now)) return open;
     open = After(open);
   }
+  for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
+    if (!IsSilent(open)) return open;
+    open = After(open);
+  }
   return node;
 }
 

@@ -90,7 +90,8 @@ class Router {
   void Shun(NodeId node, Nanos now);
   bool IsShunned(NodeId node, Nanos now) const;
   // Returns the first node that is not avoided, starting at `node` and going
-  // round the ring. Returns `node` if all are avoided.
+  // round the ring. If all are avoided, prefers one that responds: it
+  // has refused one request, but may be able to serve another.
   NodeId Open(NodeId node, Nanos now) const;
   bool Knows(NodeId node) const;
 
