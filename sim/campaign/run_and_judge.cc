@@ -124,6 +124,9 @@ void ListRules(const RunResult& result, const Verdict& verdict,
   for (const auto& [rule, was] : tested) {
     record->checks.emplace_back(Info(rule).id, was ? 1 : 0);
   }
+  record->slow =
+      absl::c_any_of(result.liveness.outages,
+                     [](const Outage& outage) { return outage.slow; });
   for (const Invariant& one : result.invariants) {
     if (one.rule != Rule::kSometimes) {
       record->assertions.emplace_back(AssertionName(one),

@@ -211,6 +211,7 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Field("simulated_ns", r.simulated_ns).Key("faults");
   WriteFaults(r, &json);
   if (!r.untested.empty()) json.Field("untested", r.untested);
+  if (r.slow) json.Field("slow", std::uint64_t{1});
   json.Key("checks");
   WriteCounts(r.checks, &json);
   if (!r.assertions.empty()) {
@@ -292,6 +293,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   r.simulated_ns = in.Number("simulated_ns");
   ReadFaults(json->Find("faults"), &r);
   if (json->Find("untested") != nullptr) r.untested = in.Text("untested");
+  r.slow = json->Find("slow") != nullptr;
   r.checks = ReadCounts(json->Find("checks"));
   r.waivers = ReadCounts(json->Find("waivers"));
   r.assertions = ReadCounts(json->Find("assertions"));

@@ -90,6 +90,9 @@ struct RunRecord {
   // planned faults fired". Other runs of the campaign may still test the
   // scenario.
   std::string untested;
+  // The run had an outage that was no violation, because it ends in a fair
+  // world (sim/harness/fair_world.h).
+  bool slow = false;
   // The rules that applied to the run, by id (sim/scenario/rules). The count is
   // 1 if the run really tested the rule, and 0 otherwise.
   NamedCounts checks;

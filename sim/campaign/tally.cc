@@ -173,6 +173,7 @@ bool Tally::Add(const RunRecord& record) {
   switch (record.verdict) {
     case RunVerdict::kPassed:
       if (record.untested.empty()) {
+        slow += record.slow && record.expected.empty();
         if (record.expected.empty()) return false;
         ++expected;
         ++scenario.expected;

@@ -140,6 +140,7 @@ class Tally {
   std::uint64_t failed = 0;
   std::uint64_t inconclusive = 0;
   std::uint64_t untested = 0;  // runs that did not fail but tested nothing
+  std::uint64_t slow = 0;      // passed runs with RunRecord::slow
   std::uint64_t expected = 0;  // runs that show their expected violation
   std::uint64_t known = 0;     // known failures; `failed` does not count them
   std::uint64_t events = 0;

@@ -40,6 +40,13 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
 std::string AgainLine(Slice command, const RunOptionsCli& options,
                       std::uint64_t seed);
 
+// For --no-expect. A generated run stays one that need not carry its load.
+inline void IgnoreExpectations(sim::Scenario* scenario) {
+  const bool under_load = scenario->expect.recovers_under_load;
+  scenario->expect = {};
+  scenario->expect.recovers_under_load = under_load;
+}
+
 }  // namespace wringer::cli
 
 #endif  // WR_SIM_CLI_SWARM_FLAGS_H_

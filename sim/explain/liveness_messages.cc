@@ -103,12 +103,48 @@ std::string PerSecondText(const reports::Tally& calls, const Interval& time) {
                        : absl::StrCat(tenths / 10, ".", tenths % 10);
 }
 
+std::string TimeText(const Interval& time) {
+  return absl::StrCat(" from ", ShortDuration(time.from_ns), " to ",
+                      ShortDuration(time.to_ns));
+}
+
+// "none of 3,402 writes succeeded from 13.2 s to 20 s".
+std::string FailedCallsText(const JudgedRun& run, const Stream& stream,
+                            const reports::Tally& calls, const Interval& time) {
+  if (calls.all == 1 && calls.ok == 0) {
+    return absl::StrCat("the only ", NameOf(run, stream, true), TimeText(time),
+                        " did not succeed");
+  }
+  return absl::StrCat(
+      calls.ok == 0 ? "none" : absl::StrCat("only ", CountText(calls.ok)),
+      " of ", CountText(calls.all), " ", NameOf(run, stream, false),
+      " succeeded", TimeText(time));
+}
+
+// REQUIRES: the outage is stuck or slow.
+std::string FairWorldText(const JudgedRun& run, const FairRerun& fair) {
+  constexpr Slice kRerun =
+      "; in a rerun with fast machines, a light load and enough nodes, ";
+  if (fair.result == FairRerun::kStuck) {
+    return absl::StrCat(
+        kRerun, FailedCallsText(run, fair.stream, fair.calls, fair.time));
+  }
+  return absl::StrCat(kRerun, fair.result == FairRerun::kServed
+                                  ? "the service recovers"
+                                  : "too few calls were made to check it");
+}
+
 // "only 62.1 % of 580 write calls succeeded from 7 s to 18 s, versus 100 %
 // without faults".
 std::string DegradationText(const JudgedRun& run, const Outage& outage) {
-  const std::string time =
-      absl::StrCat(" from ", ShortDuration(outage.time.from_ns), " to ",
-                   ShortDuration(outage.time.to_ns), ", versus ");
+  const std::string when = TimeText(outage.time);
+  if (outage.fair && outage.control.all == 0) {
+    return absl::StrCat(
+        "only ", reports::ShareText(outage.calls.OkPerMillion()), " of ",
+        CountText(outage.calls.all), " ", NameOf(run, outage.stream, true),
+        " calls succeeded", when);
+  }
+  const std::string time = when + ", versus ";
   const std::string text =
       outage.kind == Outage::Kind::kSlow
           ? absl::StrCat("only ", PerSecondText(outage.calls, outage.time),
@@ -140,20 +176,13 @@ std::string SlowRecoveryText(const JudgedRun& run, const Outage& outage) {
 // "none of 3,402 writes succeeded from 13.2 s to 20 s, though the last fault
 // ended at 12.0 s".
 std::string OutageText(const JudgedRun& run, const Outage& outage) {
-  if (outage.kind != Outage::Kind::kDown) return DegradationText(run, outage);
-  const reports::Tally& calls = outage.calls;
-  const std::string when =
-      absl::StrCat(" from ", ShortDuration(outage.time.from_ns), " to ",
-                   ShortDuration(outage.time.to_ns));
+  const bool down = outage.kind == Outage::Kind::kDown;
   std::string text =
-      calls.all == 1 && calls.ok == 0
-          ? absl::StrCat("the only ", NameOf(run, outage.stream, true), when,
-                         " did not succeed")
-          : absl::StrCat(calls.ok == 0
-                             ? "none"
-                             : absl::StrCat("only ", CountText(calls.ok)),
-                         " of ", CountText(calls.all), " ",
-                         NameOf(run, outage.stream, false), " succeeded", when);
+      down ? FailedCallsText(run, outage.stream, outage.calls, outage.time)
+           : DegradationText(run, outage);
+  if (outage.stuck() || outage.slow)
+    return text + FairWorldText(run, *outage.fair);
+  if (!down) return text;
   if (outage.waiver) {
     return absl::StrCat(text, "; not required: ", Info(*outage.waiver).reason);
   }
@@ -168,10 +197,6 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
   }
   const std::optional<bool>& control =
       run.result.liveness.served_without_faults;
-  if (outage.capacity) {
-    return absl::StrCat(text, "; reruns measured a capacity of ",
-                        CountText(*outage.capacity), " in that time");
-  }
   if (control == false) {
     return text +
            "; it does not carry this load in a rerun without faults either";
@@ -461,7 +486,7 @@ bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
       if (any(Rule::kServes, RuleStatus::kViolated)) return true;
       break;
     case Rule::kAvailable:
-      if (result.status == RuleStatus::kHeld) {
+      if (result.status == RuleStatus::kHeld && !HasEvidence(result)) {
         return verdict.recovery != Recovery::kRecovered;
       }
       if (result.status == RuleStatus::kViolated && !result.waiver &&
@@ -575,11 +600,11 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
   if (result.status == RuleStatus::kHeld) {
     line.sign = LineSign::kHolds;
     line.outcome = labels.held;
-    // Only an overload that the system has survived is evidence for these
-    // rules.
-    const Outage* const overload = result.Get<Outage>();
-    line.text = overload != nullptr ? OutageText(run, *overload)
-                                    : HeldText(run, result.rule);
+    line.text = HeldText(run, result.rule);
+    if (const Outage* const slow = result.Get<Outage>()) {
+      line = {LineSign::kNeutral, labels.property, OutageText(run, *slow), ""};
+      line.outcome = "slow, but not stuck";
+    }
     if (line.text.empty() && !IsWork(result.rule)) return std::nullopt;
     return line;
   }
@@ -617,7 +642,9 @@ std::string WhyNotRecovered(const JudgedRun& run) {
     const bool of_phase =
         result.rule == Rule::kSurvives || result.rule == Rule::kServes ||
         result.rule == Rule::kNodesRecover || result.rule == Rule::kMetastable;
-    if (of_phase && result.status != RuleStatus::kHeld && HasEvidence(result)) {
+    const Outage* const outage = result.Get<Outage>();
+    if ((of_phase || (outage != nullptr && outage->stuck() && outage->open)) &&
+        result.status != RuleStatus::kHeld && HasEvidence(result)) {
       return LivenessSummary(run, result);
     }
   }

@@ -4,6 +4,7 @@ wringer_library(
     assertions.cc
     deployment.cc
     experiments.cc
+    fair_world.cc
     halt.cc
     liveness.cc
     load_work.cc

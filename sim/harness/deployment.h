@@ -99,10 +99,6 @@ struct ServiceRequirement {
   Nanos recovery_time = 0;
   std::optional<Waiver> waiver{};      // for all streams
   std::map<Stream, Waiver> waivers{};  // for single streams
-  // A waiver will end by itself, once a replica has caught up.
-  bool catching_up = false;
-  // The recovery time starts again now, although no fault has changed.
-  bool restarts_clock = false;
 
   // Unset if the stream must be served.
   std::optional<Waiver> WaiverOf(const Stream& stream) const;
@@ -168,6 +164,10 @@ class Deployment {
   // Runs the world for the system's own checks, after all of the workload's.
   virtual void RunFinalChecks() {}
 
+  // For SystemTraits::transparent (fair_world.h). From now on, the same clients
+  // make about so many calls per second in all, on all keys. They break no
+  // connections, and only RestartNodes restarts a node.
+  virtual void BeginFairWorld(std::uint32_t /*calls_per_second*/) {}
   // Adapts the fault-free control run, so that it carries the same load as this
   // run did at `time`.
   virtual void AdaptControlRun(Nanos /*time*/, Scenario*, RunOptions*) const {}

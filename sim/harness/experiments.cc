@@ -5,10 +5,10 @@
 #include <iterator>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "engine/base/mul_div.h"
 #include "engine/base/status_macros.h"
 #include "sim/harness/logs/log_summary.h"
 #include "sim/harness/system/system.h"
@@ -22,13 +22,15 @@ constexpr Nanos kControlOutage = 2 * kSecond;
 constexpr Nanos kLongControlFactor = 3;
 constexpr std::size_t kMaxInterventions = 4;
 constexpr int kMaxHaltReruns = 3;
+// Every outage without a waiver gets a rerun in a fair world. Of those with
+// one, which most runs have, only the longest do.
+constexpr int kMaxWaivedFairReruns = 2;
 
 // The other waivers describe lasting damage, which no rerun undoes.
 bool DependsOnActiveFaults(Waiver waiver) {
   constexpr Waiver kWaivers[] = {Waiver::kFaultActive, Waiver::kNoMajority,
-                                 Waiver::kNeedsNodes,  Waiver::kNeedsOtherGroup,
-                                 Waiver::kGrayFailure, Waiver::kClientsCutOff,
-                                 Waiver::kBurst,       Waiver::kFaultsGoOn};
+                                 Waiver::kNoCopy,      Waiver::kNeedsNodes,
+                                 Waiver::kOldNodes,    Waiver::kFaultsGoOn};
   return absl::c_linear_search(kWaivers, waiver);
 }
 
@@ -65,7 +67,12 @@ Nanos InterventionTime(const Outage& outage) {
   return std::max(outage.time.from_ns, outage.last_answer) + MomentOf(outage);
 }
 
-bool IsUnwaived(const Outage& outage) { return !outage.waiver; }
+Nanos FairWorldTime(const Outage& outage) {
+  return std::min(InterventionTime(outage),
+                  outage.time.to_ns - RunLoop::kLookEvery);
+}
+
+bool IsUnwaived(const Outage& outage) { return !outage.waiver && !outage.slow; }
 
 // Without the load bursts that begin after `time`, and with the others ending
 // then at the latest.
@@ -152,29 +159,6 @@ bool TestWaivedHalts(const Scenario& scenario, RunOptions options,
   return true;
 }
 
-// Of a run that measures the capacity, only the second half counts, because
-// caches and buffers absorb the first.
-constexpr reports::Interval kMeasured{5 * kSecond, 10 * kSecond};
-// An outage is the worst part of its run, so a short one may lack fewer answers
-// than this by chance.
-constexpr std::uint64_t kMinCapacity = 50;
-
-// Never asks for more than `scenario` does.
-Scenario WithPatientClients(Scenario scenario, std::uint32_t clients) {
-  WorkloadSpec& load = scenario.workload;
-  const Nanos pause = load.pace.kind == PaceSpec::Kind::kOpen
-                          ? clients * kSecond / Nanos(load.pace.per_second)
-                          : clients *
-                                (load.pace.think.low + load.pace.think.high) /
-                                2 / load.clients;
-  load.pace = {.think = {pause, pause}};
-  load.clients = clients;
-  load.changes.clear();
-  load.operations.reset();
-  scenario.run.length = kMeasured.to_ns;
-  return scenario;
-}
-
 class Experiments {
  public:
   Experiments(const Scenario& scenario, const RunOptions& options)
@@ -194,20 +178,7 @@ class Experiments {
       result_.end = RunEnd::kWallLimit;
     }
     if (!control_) return std::move(result_);
-    const std::vector<Outage> before = facts().outages;
-    const bool all_waived = absl::c_none_of(before, IsUnwaived);
-    if (all_waived) TestWaiver();
-    if (!RunControl(1)) RunControl(kLongControlFactor);
-    // A load that is too high even without faults refutes no waiver.
-    if (all_waived && facts().served_without_faults == false) {
-      absl::c_copy(before, facts().outages.begin());
-      facts().served_without_faults.reset();
-    }
-    if (facts().served_without_faults == false &&
-        TraitsOf(scenario_).sheds_load &&
-        !MeasureCapacity(*control_, control_options_, &facts().outages)) {
-      result_.end = RunEnd::kWallLimit;
-    }
+    TraitsOf(scenario_).transparent ? DecideByFairWorld() : DecideByWaivers();
     return std::move(result_);
   }
 
@@ -246,6 +217,103 @@ class Experiments {
 
   void NoteWallLimit(const RunResult& rerun) {
     if (rerun.end == RunEnd::kWallLimit) result_.end = RunEnd::kWallLimit;
+  }
+
+  void DecideByWaivers() {
+    const std::vector<Outage> before = facts().outages;
+    const bool all_waived = absl::c_none_of(before, IsUnwaived);
+    if (all_waived) TestWaiver();
+    if (!RunControl(1)) RunControl(kLongControlFactor);
+    // A load that is too high even without faults refutes no waiver.
+    if (all_waived && facts().served_without_faults == false) {
+      absl::c_copy(before, facts().outages.begin());
+      facts().served_without_faults.reset();
+    }
+  }
+
+  void DecideByFairWorld() {
+    std::vector<Outage>& outages = facts().outages;
+    absl::c_move(std::exchange(suspects_, {}), std::back_inserter(outages));
+    if (FindStuckOutage()) {
+      std::erase_if(outages, [](const Outage& outage) {
+        return !outage.waiver && !outage.stuck();
+      });
+      return;
+    }
+    const bool under_load = scenario_.expect.recovers_under_load;
+    for (Outage& outage : outages) {
+      outage.slow = !outage.waiver &&
+                    (!under_load || outage.under_faults ||
+                     !OutlivesItsCause(outage, scenario_, result_.ledger));
+    }
+    if (!under_load) return;
+    // The control run may show that such a rate of errors is normal.
+    const auto may_be_normal = [](const Outage& outage) {
+      return outage.kind != Outage::Kind::kDown && !outage.waiver &&
+             !outage.under_faults;
+    };
+    absl::c_copy_if(outages, std::back_inserter(suspects_), may_be_normal);
+    std::erase_if(outages, may_be_normal);
+    if (!RunControl(1)) RunControl(kLongControlFactor);
+    const bool sheds_load = facts().served_without_faults == false &&
+                            TraitsOf(scenario_).sheds_load;
+    for (Outage& outage : outages) {
+      if (outage.waiver == Waiver::kUnsteady ||
+          (sheds_load && !outage.waiver)) {
+        outage.waiver.reset();
+        outage.slow = true;
+      }
+    }
+  }
+
+  // Sets Outage::fair. Outages that begin together share a rerun. Stops at the
+  // first one that is stuck, and then returns true.
+  bool FindStuckOutage() {
+    std::vector<Outage*> todo;
+    for (Outage& outage : facts().outages) {
+      if (!outage.waiver || DependsOnActiveFaults(*outage.waiver))
+        todo.push_back(&outage);
+    }
+    std::ranges::stable_sort(todo, {}, [](const Outage* outage) {
+      return std::pair(outage->waiver.has_value(), -outage->time.length());
+    });
+    for (int waived_reruns = 0; !todo.empty();) {
+      const bool waived = todo.front()->waiver.has_value();
+      if (waived && ++waived_reruns > kMaxWaivedFairReruns) break;
+      const Nanos at = FairWorldTime(*todo.front());
+      const auto others =
+          absl::c_stable_partition(todo, [&](const Outage* one) {
+            return one->waiver.has_value() == waived &&
+                   std::abs(FairWorldTime(*one) - at) < kSecond;
+          });
+      if (IsStuck(at, {todo.begin(), others})) return true;
+      todo.erase(todo.begin(), others);
+    }
+    return false;
+  }
+
+  bool IsStuck(Nanos at, const std::vector<Outage*>& outages) {
+    std::set<Stream> streams;
+    for (const Outage* outage : outages) streams.insert(outage->stream);
+    const RunOptions quiet = QuietOptions(options_);
+    Runner rerun(&scenario_, &quiet, &plan_);
+    const FairRerun fair =
+        rerun.RunInFairWorld(at, streams).value_or(FairRerun{});
+    NoteWallLimit(rerun.result());
+    if (fair.result != FairRerun::kStuck) {
+      for (Outage* outage : outages) {
+        outage->fair = fair;
+        if (!outage->waiver) outage->waiver = fair.waiver;
+      }
+      return false;
+    }
+    const auto same = absl::c_find_if(outages, [&](const Outage* outage) {
+      return WithWritesMerged(outage->stream) == WithWritesMerged(fair.stream);
+    });
+    Outage* const stuck = same != outages.end() ? *same : outages.front();
+    stuck->fair = fair;
+    stuck->waiver.reset();
+    return true;
   }
 
   void TestWaiver() {
@@ -319,7 +387,10 @@ class Experiments {
       if (IsWorseThanControl(by_kind, until, scenario_.cluster.nodes, &suspect))
         worse.push_back(std::move(suspect));
     }
-    if (factor == 1 && absl::c_any_of(worse, NeedsLongerControl)) return false;
+    const auto unsure = [](const Outage& one) {
+      return !one.slow && NeedsLongerControl(one);
+    };
+    if (factor == 1 && absl::c_any_of(worse, unsure)) return false;
     absl::c_move(worse, std::back_inserter(outages));
     // If the whole system is degraded, its nodes add nothing.
     if (absl::c_any_of(outages, IsUnwaived)) return true;
@@ -420,39 +491,21 @@ std::vector<Intervention> InterventionsFor(const Outage& outage,
   return all;
 }
 
-// Tells overload from collapse. A system with overload protection may refuse
-// what it cannot serve, but must still serve about as much as it can. Clients
-// that wait for each response measure that, because they build no queue.
-bool MeasureCapacity(const Scenario& scenario, const RunOptions& options,
-                     std::vector<Outage>* outages) {
-  if (!scenario.workload.script.empty()) return true;
-  // Few clients may leave the system idle, and many may conflict. Links may
-  // name clients, so their number must then stay.
-  std::vector<std::uint32_t> counts = {4, 32};
-  if (!scenario.network.links.empty()) counts = {scenario.workload.clients};
-  const std::vector<FaultSpec> no_faults;
-  for (const std::uint32_t clients : counts) {
-    const Scenario patient = WithPatientClients(scenario, clients);
-    Runner runner(&patient, &options, &no_faults);
-    if (!runner.RunControl(kMeasured.to_ns, {}).ok()) continue;
-    if (runner.result().end == RunEnd::kWallLimit) return false;
-    if (runner.result().load_ended < kMeasured.to_ns) continue;
-    CallsByStream calls = runner.deployment().workload().Calls().Since(0);
-    for (Outage& outage : *outages) {
-      const std::uint64_t capacity =
-          MulDiv(calls[outage.stream].Pending(kMeasured).ok,
-                 std::uint64_t(outage.time.length()),
-                 std::uint64_t(kMeasured.length()));
-      if (outage.waiver || outage.kind != Outage::Kind::kDown) continue;
-      outage.capacity = std::max(outage.capacity.value_or(0), capacity);
+bool OutlivesItsCause(const Outage& outage, const Scenario& scenario,
+                      const Ledger& ledger) {
+  if (outage.open) return true;
+  const Nanos end = outage.time.to_ns;
+  Nanos calm = outage.time.from_ns;
+  const LoadCurve load(&scenario.workload);
+  for (Nanos at = calm; at < end; at = load.NextChange(at)) {
+    if (load.InBurst(at)) calm = load.NextChange(at);
+  }
+  for (const LedgerEntry& entry : ledger.entries()) {
+    for (const Nanos change : {entry.fired_at, entry.ended_at}) {
+      if (entry.fired && change < end) calm = std::max(calm, change);
     }
   }
-  // A small sample can show that the system serves, but not that it collapsed.
-  for (Outage& outage : *outages) {
-    if (!outage.capacity || *outage.capacity >= kMinCapacity) continue;
-    if (3 * outage.calls.ok < kMinCapacity) outage.capacity.reset();
-  }
-  return true;
+  return end - calm >= kMaxRecoveries * outage.recovery_time;
 }
 
 absl::StatusOr<RunResult> Run(const Scenario& scenario,

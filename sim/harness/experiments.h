@@ -1,17 +1,19 @@
 // Reruns that test what a run seems to show. Runs are deterministic, so a rerun
 // differs from the original only in the faults that it leaves out.
 //
-//   waiver     Faults seem to waive a long outage. The rerun ends them as soon
-//              as the outage has begun, or leaves them out. If the outage
-//              remains and nothing else waives it, it is a violation.
+//   fair world The outage is a violation if it continues in a fair world
+//              (fair_world.h). Only for systems that know which nodes they
+//              need.
+//   waiver     For other systems: faults seem to waive a long outage. The rerun
+//              ends them as soon as the outage has begun, or leaves them out.
+//              If the outage remains and nothing else waives it, it is a
+//              violation.
 //   halt       Disk faults seem to waive the exit of a program. If it also
 //              exits in a rerun without them, that is a violation.
 //   control    The service is down or degraded although it must serve. A run
 //              without any fault shows whether the load is simply too high, or
 //              the failure has outlived its cause ("metastable failure":
 //              Bronson et al., HotOS 2021; Huang et al., OSDI 2022).
-//   capacity   The load is too high for a system that sheds load. Runs with
-//              patient clients show how much of it the system can serve.
 //   start      The system did not start after a fault. A run without faults
 //              shows whether it can start at all.
 //
@@ -39,17 +41,10 @@ std::vector<std::string> FaultsThatWaive(const Halt& halt,
                                          const Scenario& scenario,
                                          const Ledger& ledger);
 
-// Sets Outage::capacity of the outages without a waiver, unless the capacity is
-// too low to compare with. Returns false if the limit of real time has ended a
-// rerun.
-bool MeasureCapacity(const Scenario& scenario, const RunOptions& options,
-                     std::vector<Outage>* outages);
-
-// True if the goodput was less than a third of the capacity. REQUIRES: the
-// capacity is set.
-inline bool HasCollapsed(const Outage& outage) {
-  return 3 * outage.calls.ok < *outage.capacity;
-}
+// True if the outage lasted to the end of the run, or for kMaxRecoveries
+// recovery times after the last change of the faults and the last load burst.
+bool OutlivesItsCause(const Outage& outage, const Scenario& scenario,
+                      const Ledger& ledger);
 
 }  // namespace wringer::sim
 

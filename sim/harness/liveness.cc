@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "engine/base/counted.h"
+#include "sim/harness/fair_world.h"
+#include "sim/harness/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -17,21 +19,21 @@ using reports::Interval;
 // A single response shows nothing: an overloaded node also gives some.
 constexpr Nanos kSample = 250 * kMillisecond;
 constexpr Nanos kStageLookEvery = 50 * kMillisecond;
-// A stage whose waivers keep changing ends after this many recovery times.
-constexpr Nanos kMaxRecoveries = 4;
 // A disk error may be reported long after its fault, even to the next process.
 // But a bad sector stops a node at every start.
 constexpr int kMaxLateRestarts = 2;
 
 // The waiver that covers most of an outage which no single period contains.
-Waiver MainWaiver(const std::vector<Period>& periods, const Stream& stream,
-                  const Interval& time) {
-  std::map<Waiver, Nanos> lengths;
+// `otherwise` stands for the periods without one.
+std::optional<Waiver> MainWaiver(const std::vector<Period>& periods,
+                                 const Stream& stream, const Interval& time,
+                                 std::optional<Waiver> otherwise) {
+  std::map<std::optional<Waiver>, Nanos> lengths;
   for (const Period& period : periods) {
     const Nanos both = std::min(period.time.to_ns, time.to_ns) -
                        std::max(period.time.from_ns, time.from_ns);
-    lengths[period.required.WaiverOf(stream).value_or(Waiver::kFaultsGoOn)] +=
-        std::max<Nanos>(both, 0);
+    const std::optional<Waiver> waiver = period.required.WaiverOf(stream);
+    lengths[waiver ? waiver : otherwise] += std::max<Nanos>(both, 0);
   }
   return std::ranges::max_element(lengths, {},
                                   [](const auto& one) { return one.second; })
@@ -46,6 +48,7 @@ Liveness::Liveness(Testbed* testbed, Deployment* deployment)
       workload_(deployment->workload()),
       facts_(testbed->result.liveness),
       policy_(deployment->recovery_policy()),
+      has_fair_world_(TraitsOf(testbed->scenario).transparent),
       periods_(testbed, deployment) {
   facts_.recovery_time = policy_.recovery_time;
   facts_.recovery_setting = policy_.setting;
@@ -114,8 +117,16 @@ Nanos Liveness::StageDeadline() const {
   const Nanos time = period.required.recovery_time;
   const Nanos latest =
       std::max(stage_began_, periods_.calm_since()) + kMaxRecoveries * time;
-  if (period.required.catching_up) return latest;
-  return std::min(latest, std::max(stage_began_, period.time.from_ns) + time);
+  return std::min(
+      latest, std::max({stage_began_, period.time.from_ns, down_at_}) + time);
+}
+
+bool Liveness::IsDown() const {
+  const Interval latest{now() - policy_.grace, now()};
+  return absl::c_any_of(RequiredCalls(periods_.current()), [&](auto& one) {
+    const reports::Tally pending = one.second.Pending(latest);
+    return pending.all > 0 && pending.ok == 0;
+  });
 }
 
 // Only a fault-free time can be compared with a fault-free run.
@@ -144,15 +155,10 @@ Nanos Liveness::Grace(bool ready) const {
   if (!ready) return policy_.max_grace;
   const CallsByStream calls = RequiredCalls(period);
   if (calls.empty()) return 0;
-  const Interval latest{now() - policy_.grace, now()};
-  const bool down = absl::c_any_of(calls, [&](const auto& one) {
-    const reports::Tally pending = one.second.Pending(latest);
-    return pending.all > 0 && pending.ok == 0;
-  });
   const Interval judged{period.time.from_ns + period.required.recovery_time,
                         now()};
-  return down || !IsConclusive(calls, judged) ? policy_.max_grace
-                                              : policy_.grace;
+  return IsDown() || !IsConclusive(calls, judged) ? policy_.max_grace
+                                                  : policy_.grace;
 }
 
 bool Liveness::StageIsOver() {
@@ -171,6 +177,9 @@ bool Liveness::StageIsOver() {
   const bool late = now() >= StageDeadline();
   next_stage_look_ = now() + (served_ || late ? kSample : kStageLookEvery);
   if (served_ && ready && HasRecovered()) return true;
+  if (has_fair_world_ && (late || down_at_ > stage_began_) && IsDown()) {
+    down_at_ = now();
+  }
   if (!late || now() < StageDeadline() + Grace(ready)) return false;
   gave_up_.push_back(now());
   facts_.gave_up |= !served_;
@@ -239,7 +248,6 @@ void Liveness::RunHealed() {
     NoteUnreadyNodes();
     if (workload_.patient_client() == nullptr) NoteUnservedStreams();
   }
-  StopClients();
 }
 
 void Liveness::NoteUnreadyNodes() {
@@ -320,10 +328,13 @@ void Liveness::FindOutagesOf(const Stream& stream, const StreamCalls& calls) {
     }
   }
   if (facts_.outages.size() == known) {
+    // In a fair world no fault begins, so it can judge such an outage.
+    const std::optional<Waiver> otherwise =
+        has_fair_world_ ? std::nullopt : std::optional(Waiver::kFaultsGoOn);
     for (const Interval& time : calls.Outages(all, facts_.recovery_time)) {
       facts_.outages.push_back(
           {stream, time, calls.Pending(time), facts_.recovery_time,
-           MainWaiver(periods, stream, time), LastedToTheEnd(time)});
+           MainWaiver(periods, stream, time, otherwise), LastedToTheEnd(time)});
     }
   }
   for (Outage& outage : absl::MakeSpan(facts_.outages).subspan(known)) {
@@ -348,18 +359,23 @@ void Liveness::FindSuspects() {
   for (const Period& period : periods_.all()) {
     const Nanos allowed = period.required.recovery_time;
     const Interval judged{period.time.from_ns + allowed, period.time.to_ns};
-    if (!period.fault_free || !period.after_fault || judged.length() <= 0) {
-      continue;
-    }
+    const bool comparable = period.fault_free || has_fair_world_;
+    if (!comparable || !period.after_fault || judged.length() <= 0) continue;
     const CallsByStream calls = RequiredCalls(period);
     const bool last = &period == &periods_.current();
-    facts_.rate_measured |= last && HasEnoughCalls(calls, judged);
+    facts_.rate_measured |=
+        last && period.fault_free && HasEnoughCalls(calls, judged);
     const auto overlaps = [&](const Outage& outage) {
       return outage.time.from_ns < judged.to_ns &&
              outage.time.to_ns > judged.from_ns;
     };
     if (absl::c_any_of(facts_.outages, overlaps)) continue;
     for (Outage& suspect : rate_->Suspects(calls, judged)) {
+      suspect.under_faults = !period.fault_free;
+      if (suspect.under_faults &&
+          !FailsTooOften(suspect.calls, /*faults_remain=*/true)) {
+        continue;
+      }
       suspect.recovery_time = allowed;
       suspect.open = LastedToTheEnd(judged);
       suspects_.push_back(std::move(suspect));

@@ -23,6 +23,11 @@
 
 namespace wringer::sim {
 
+// The liveness phase waits for this many recovery times at most, while waivers
+// keep changing or the service is down. A replica may need that long to catch
+// up, so only a longer outage counts as one that has outlived its cause.
+inline constexpr Nanos kMaxRecoveries = 4;
+
 class Liveness {
  public:
   // Fills in RunResult::liveness. Both arguments must outlive this object.
@@ -38,7 +43,7 @@ class Liveness {
   // Stops the clients, and finds the outages. Later calls do nothing.
   void StopClients();
 
-  // Times of degraded service that a control run has yet to confirm.
+  // Times of degraded service that a rerun has yet to confirm.
   const std::vector<Outage>& suspects() const { return suspects_; }
 
  private:
@@ -53,6 +58,8 @@ class Liveness {
   bool CheckReadiness();
   // When the system has had its recovery time.
   Nanos StageDeadline() const;
+  // True if some required stream has not been answered lately.
+  bool IsDown() const;
   bool MeasuresRate() const;
   bool HasRecovered();
   // How long to wait beyond StageDeadline.
@@ -70,6 +77,7 @@ class Liveness {
   Workload& workload_;
   LivenessFacts& facts_;
   const RecoveryPolicy policy_;
+  const bool has_fair_world_;  // see fair_world.h
   ServicePeriods periods_;
   std::optional<SuccessRate> rate_;  // once healed, if there was a fault
   bool healed_ = false;
@@ -79,6 +87,7 @@ class Liveness {
   Nanos stage_began_ = 0;
   Nanos last_restart_ = 0;  // or when the faults were healed
   Nanos next_stage_look_ = 0;
+  Nanos down_at_ = -1;  // when the service was last down after its deadline
   std::vector<Nanos> gave_up_;  // when stages ended at their time limit
   struct Readiness {
     bool ready = false;

@@ -39,14 +39,29 @@ inline Stream WithWritesMerged(Stream stream) {
   return stream;
 }
 
+// What a rerun in a fair world has shown (fair_world.h).
+struct FairRerun {
+  enum Result : std::uint8_t {
+    kUnknown,  // too few calls, or the available nodes kept changing
+    kServed,
+    kStuck,
+    kWaived,  // the system lacks what it needs, even with all faults healed
+  };
+  Result result = kUnknown;
+  // For kStuck: the calls that failed too often.
+  Stream stream{};
+  reports::Interval time{};
+  reports::Tally calls{};
+  std::optional<Waiver> waiver{};  // for kWaived
+};
+
 // A time in which clients kept asking and were not served as they should be.
 struct Outage {
   enum class Kind : std::uint8_t {
     // At most a tenth of the calls succeeded, for at least the recovery time.
     // Request::kPut stands for all writes of one key.
     kDown,
-    // After the recovery time, and with no fault active, more calls failed than
-    // in the control run.
+    // After the recovery time, more calls failed than usual.
     kErrors,
     // Likewise, but fewer calls succeeded per second. The tallies count the
     // calls of all streams.
@@ -63,16 +78,19 @@ struct Outage {
   Kind kind = Kind::kDown;
   // It began with a fault that had ended when `time` begins.
   bool follows_fault = false;
-  reports::Tally control{};  // unless kDown: the control run in the same time
+  reports::Tally control{};  // unless kDown: the control run, if there was one
   // Set if faults seemed to waive the outage, but a rerun showed that it
   // remains without them: their ids, or "the later load bursts".
   std::vector<std::string> remains_without{};
-  // Set if the load is too high for a system that sheds load: how many calls of
-  // the stream it can answer in a time of this length (experiments.cc).
-  std::optional<std::uint64_t> capacity{};
   // An outage may include a few last answers at its start. This is the time of
   // the last of them, if there are any.
   Nanos last_answer = 0;
+  bool under_faults = false;  // unless kDown: a fault was active
+  std::optional<FairRerun> fair{};
+  // No rerun has shown more than poor performance, which is no violation.
+  bool slow = false;
+
+  bool stuck() const { return fair && fair->result == FairRerun::kStuck; }
 };
 
 // A request that got no successful response after the faults.
@@ -169,8 +187,8 @@ struct LivenessFacts {
   bool probed = false;
   std::vector<Unanswered> unanswered;
   std::vector<BlockedProcess> blocked;  // only of programs with one thread
-  // The result of the control run. Set only if an outage has no waiver, and the
-  // patient client was served.
+  // The result of the control run. Set only if an outage has no waiver, is not
+  // just slow, and the patient client was served.
   std::optional<bool> served_without_faults;
   std::vector<Rule> work_seen;  // the kinds of background work that occurred
   std::vector<BackgroundWork> unfinished;

@@ -42,6 +42,10 @@ class RunLoop {
 
   // Ends the run at the next look, as RunOptions::until does.
   void Stop() { cut_short_ = cut_short_.value_or(RunEnd::kStopped); }
+  // Undoes Stop.
+  void Resume() {
+    if (cut_short_ == RunEnd::kStopped) cut_short_.reset();
+  }
   // Ends the run after the current event. For an event that has found
   // RunOptions::out_of_time to be true, or has stopped the run for a debugger.
   void StopNow(RunEnd end) {

@@ -5,6 +5,7 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
+#include "sim/harness/fair_world.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/named_nodes.h"
 #include "sim/scenario/names.h"
@@ -116,7 +117,10 @@ absl::Status Runner::Run(const std::vector<std::string>& omitted) {
   if (!result_.liveness.start_failure.empty()) return Collect();
   Workload& workload = deployment_->workload();
   if (!loop_.over()) RunLoad(scenario_.run.length);
-  if (!loop_.over()) RunLivenessPhase();
+  if (!loop_.over()) {
+    RunLivenessPhase();
+    liveness_->StopClients();
+  }
   if (!loop_.over()) deployment_->AwaitConvergence();
   if (!loop_.over()) workload.ReadEverything();
   if (!loop_.over()) workload.ProbeRequests();
@@ -139,10 +143,11 @@ absl::Status Runner::RunControl(Nanos until,
   return Collect();
 }
 
-absl::Status Runner::RunProbe() {
+absl::Status Runner::RunProbe(const std::function<void()>& at_end) {
   WR_RETURN_IF_ERROR(Deploy());
   WR_RETURN_IF_ERROR(Boot());
   if (!loop_.over()) RunLoad(scenario_.run.length);
+  at_end();
   return Collect();
 }
 
@@ -171,6 +176,28 @@ absl::Status Runner::RunWithIntervention(const Intervention& intervention,
   on_poll_ = nullptr;
   if (liveness_) liveness_->StopClients();
   return Collect();
+}
+
+absl::StatusOr<FairRerun> Runner::RunInFairWorld(
+    Nanos at, const std::set<Stream>& suspects) {
+  WR_RETURN_IF_ERROR(Deploy());
+  WR_RETURN_IF_ERROR(Boot());
+  bool reached = false;
+  on_poll_ = [&] {
+    reached = world_.scenario_now() >= at &&
+              deployment_->workload().Counts().called > 0;
+    if (reached) loop_.Stop();
+  };
+  if (!loop_.over()) RunLoad(scenario_.run.length);
+  if (!loop_.over()) RunLivenessPhase();
+  on_poll_ = nullptr;
+  liveness_.reset();
+  loop_.Resume();
+  const FairRerun rerun =
+      reached ? WatchFairWorld(suspects, &testbed_, deployment_.get())
+              : FairRerun{};
+  WR_RETURN_IF_ERROR(Collect());
+  return rerun;
 }
 
 std::vector<Outage> Runner::suspects() const {

@@ -15,6 +15,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,9 +51,14 @@ class Runner {
   // intervention, or the outage is long over in the original run.
   absl::Status RunWithIntervention(const Intervention& intervention,
                                    const Outage& outage);
+  // Runs like Run until the time `at`, at which the world becomes fair
+  // (fair_world.h).
+  absl::StatusOr<FairRerun> RunInFairWorld(Nanos at,
+                                           const std::set<Stream>& suspects);
 
-  // Only boot and load, with the faults of the plan.
-  absl::Status RunProbe();
+  // Only boot and load, with the faults of the plan. `at_end` may look at the
+  // deployment while it still runs.
+  absl::Status RunProbe(const std::function<void()>& at_end = [] {});
 
   // The following REQUIRE that the run has succeeded.
   RunResult& result() { return result_; }

@@ -37,7 +37,7 @@ void ServicePeriods::Update(bool changed) {
   }
   ServiceRequirement required =
       deployment_.RequiredService({now, changed, calm_since_});
-  if (changed || required.restarts_clock || periods_.empty() ||
+  if (changed || periods_.empty() ||
       required.waiver != current().required.waiver ||
       required.waivers != current().required.waivers) {
     periods_.push_back({.time = {now, now},
@@ -47,7 +47,6 @@ void ServicePeriods::Update(bool changed) {
     return;
   }
   ServiceRequirement& known = periods_.back().required;
-  known.catching_up = required.catching_up;
   known.recovery_time = std::max(known.recovery_time, required.recovery_time);
 }
 

@@ -89,9 +89,10 @@ CallsByStream GroupCalls(const CallsView& view, Nanos since,
   VisitCalls(view, since, [&](Stream stream, const auto& call, auto error) {
     if (call.client > view.clients) return;
     if (merge_writes) stream = WithWritesMerged(stream);
+    const Slice name = view.history.name(error);
+    if (!name.empty() && name == view.expected_error) return;
     // If links may duplicate a request, a refusal proves nothing, so a write
     // that met a lock may have an unknown outcome.
-    const Slice name = view.history.name(error);
     const bool conflict = name.empty()
                               ? call.outcome == Outcome::kFail &&
                                     stream.request == Request::kTransaction

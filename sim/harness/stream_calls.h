@@ -76,6 +76,8 @@ struct CallsView {
   // The network loses messages without a fault, and one lost message keeps a
   // write waiting until its deadline.
   bool loses_writes = false;
+  // Calls with this error do not count, because the scenario asks for it.
+  Slice expected_error{};
 
   // The workload's calls that had not returned before `since`. All writes of
   // one key count as Request::kPut.

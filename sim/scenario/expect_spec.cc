@@ -34,6 +34,8 @@ constexpr Expectation kExpectations[] = {
     {"also", kGuarantee, ResetExpectation<&ExpectSpec::also>},
     {"converges", kOutcome, ResetExpectation<&ExpectSpec::converges>},
     {"survives", kGuarantee, ResetExpectation<&ExpectSpec::survives>},
+    {"recovers_under_load", kGuarantee,
+     ResetExpectation<&ExpectSpec::recovers_under_load>},
     {"serves", kGuarantee, ResetExpectation<&ExpectSpec::serves>},
     {"nodes_recover", kGuarantee, ResetExpectation<&ExpectSpec::nodes_recover>},
     {"crashes", kGuarantee, ResetExpectation<&ExpectSpec::crashes>},

@@ -93,6 +93,10 @@ struct ExpectSpec {
   // If true, the cluster must serve again after the faults. If false, it may
   // stay unavailable after more faults than its design can survive.
   bool survives = true;
+  // If true, the cluster must also recover under the scenario's own load,
+  // unless it cannot carry that load without faults. If false, only an outage
+  // that continues in a fair world is a violation (sim/harness/fair_world.h).
+  bool recovers_under_load = true;
   MustServe serves = MustServe::kWithoutFaults;
   // After the faults, every node must become ready again, and as many nodes
   // must serve clients as before.

@@ -23,7 +23,7 @@ struct SystemTraits {
   bool sharded = false;     // several groups divide the keys
   bool one_copy = false;    // no key has replicas that could differ
   bool uses_config_service = false;
-  bool sheds_load = false;  // under overload, goodput stays near capacity
+  bool sheds_load = false;  // it refuses the requests that it has no time for
   bool syncs_before_ack = true;
   // Otherwise a power loss may leave files that a node must refuse.
   bool syncs_its_store = true;

@@ -42,6 +42,7 @@ KeyRules RulesOfKey(Slice key, const ExpectSpec& expect) {
       {"also", {{}, true}},
       {"converges", {{kSettlesInTime, kConvergence}}},
       {"survives", {{kSurvives}, true}},
+      {"recovers_under_load", {{kMetastable}, true}},
       {"serves", {{kAvailable}}},
       {"nodes_recover", {{kNodesRecover}, !expect.nodes_recover}},
       {"crashes", {{kNoHalt}, true}},
@@ -93,9 +94,10 @@ std::vector<ExpectationResult> ResultsOfExpectations(const Scenario& scenario,
                                                      const Verdict& verdict) {
   const ScenarioSource& source = scenario.source;
   std::vector<Slice> keys = StatedKeys(scenario.expect);
-  // Generated runs set these two themselves. The others may be written with
-  // their default value.
-  for (const Slice key : {"also", "survives", "serves", "nodes_recover"}) {
+  // Generated runs set the first three themselves. The others may be written
+  // with their default value.
+  for (const Slice key :
+       {"also", "survives", "recovers_under_load", "serves", "nodes_recover"}) {
     const bool written = source.IsWritten(absl::StrCat("expect.", key));
     if (source.generated && !written) std::erase(keys, key);
     if (written && key != "also" && !absl::c_linear_search(keys, key)) {

@@ -44,7 +44,8 @@ class Judgement {
       // The user did not choose the load of a generated run.
       const bool untested =
           scenario_.source.generated &&
-          absl::c_linear_search(verdict_.without_data, result.rule);
+          (result.rule == Rule::kHasLoad ||
+           absl::c_linear_search(verdict_.without_data, result.rule));
       (untested ? verdict_.untested : verdict_.inconclusive) = true;
     }
     if (expect_.violation) {

@@ -153,7 +153,10 @@ class LivenessRules {
         facts_.served_without_faults.has_value() ||
         absl::c_any_of(result_.ledger.entries(),
                        [](const LedgerEntry& entry) { return entry.fired; });
-    if (!outage.remains_without.empty()) return Rule::kAvailable;
+    if (outage.stuck() || !outage.remains_without.empty())
+      return Rule::kAvailable;
+    if (outage.slow) return outage.open ? Rule::kMetastable : Rule::kAvailable;
+    if (outage.fair && !outage.waiver) return Rule::kMetastable;
     if (outage.kind != Outage::Kind::kDown) return Rule::kMetastable;
     if (outage.open && (disturbed || outage.waiver)) return Rule::kMetastable;
     return outage.follows_fault && !outage.waiver ? Rule::kRecoversInTime
@@ -166,11 +169,12 @@ class LivenessRules {
     for (const Outage& outage : facts_.outages) {
       if (RuleOf(outage) != rule) continue;
       any |= !outage.waiver;
-      if (outage.waiver || outage.kind != Outage::Kind::kDown ||
-          facts_.served_without_faults.value_or(true)) {
+      if (outage.slow) {
+        const bool shown = outage.fair->result == FairRerun::kServed;
+        Add(rule, shown ? kHeld : kUntested, {}, outage);
+      } else if (outage.waiver || outage.kind != Outage::Kind::kDown ||
+                 facts_.served_without_faults.value_or(true)) {
         Add(rule, kViolated, outage.waiver, outage);
-      } else if (outage.capacity) {
-        Add(rule, HasCollapsed(outage) ? kViolated : kHeld, {}, outage);
       } else {
         // The load is too high. A scenario that expects a violation must not
         // become inconclusive: it fails if the violation does not appear.
@@ -180,11 +184,17 @@ class LivenessRules {
     return any;
   }
 
+  bool StaysStuck() const {
+    return absl::c_any_of(facts_.outages, [](const Outage& outage) {
+      return outage.stuck() && outage.open;
+    });
+  }
+
   void JudgeOutages() {
     bool broken = AddOutages(Rule::kMetastable);
     const auto fired = [](const LedgerEntry& entry) { return entry.fired; };
     if (verdict_->Find(Rule::kMetastable) == nullptr && facts_.probed &&
-        facts_.unanswered.empty() && facts_.unready.empty() &&
+        facts_.unanswered.empty() && facts_.unready.empty() && !StaysStuck() &&
         absl::c_any_of(result_.ledger.entries(), fired)) {
       Add(Rule::kMetastable, facts_.rate_measured ? kHeld : kUntested);
     }
@@ -240,6 +250,7 @@ class LivenessRules {
   }
 
   Recovery RecoveryOf() const {
+    if (StaysStuck()) return Recovery::kFailed;
     Recovery worst = Recovery::kRecovered;
     for (const RuleResult& result : verdict_->rules) {
       const bool of_phase = result.rule == Rule::kServes ||

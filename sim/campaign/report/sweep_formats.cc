@@ -272,6 +272,7 @@ std::string SweepJson(const SweepOutcome& o) {
   json.Field("failed", t.failed)
       .Field("known_runs", t.known)
       .Field("inconclusive", t.inconclusive);
+  json.Field("slow", t.slow);
   json.Field("untested", t.untested).Field("expected_violations", t.expected);
   json.Field("events", t.events).Field("operations", t.operations);
   json.Field("simulated_ns", t.simulated_ns);

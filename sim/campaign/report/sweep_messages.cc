@@ -314,6 +314,11 @@ std::vector<std::string> SweepNotes(const SweepOutcome& o) {
   for (const StepCoverage& step : o.steps) {
     if (step.happened > 0) texts.push_back(StepText(o, step));
   }
+  if (o.tally->slow > 0) {
+    texts.push_back(absl::StrCat("in ", Plural(o.tally->slow, "run"),
+                                 ": the service was slow, but recovers with "
+                                 "fast machines and a light load"));
+  }
   for (const auto& [caveat, runs] : o.tally->caveats) {
     texts.push_back(absl::StrCat("in ", Plural(runs, "run"), ": ", caveat));
   }

@@ -172,7 +172,7 @@ std::string DirectoryOfReport(const std::string& path) {
 int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   auto scenario = LoadOrPrintError(common, options.scenario, options.settings);
   if (!scenario) return sim::kUsage;
-  if (!options.expect) scenario->expect = {};
+  if (!options.expect) IgnoreExpectations(&*scenario);
   const std::uint64_t seed = ChooseSeed(options.seed, *scenario);
   if (options.twice) {
     ListExposedPaths(*scenario);

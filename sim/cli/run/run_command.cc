@@ -12,7 +12,7 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
                           options.settings, options.seed);
   if (!chosen) return sim::kUsage;
   if (!options.expect) {
-    chosen->scenario.expect = {};
+    IgnoreExpectations(&chosen->scenario);
     const bool generated = chosen->scenario.source.generated;
     chosen->scenario.source = {};
     chosen->scenario.source.generated = generated;

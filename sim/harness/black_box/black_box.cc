@@ -121,15 +121,13 @@ ServiceRequirement BlackBox::RequiredService(const FaultState& faults) {
   required.recovery_time +=
       static_cast<Nanos>(trouble.nodes.size()) *
       std::min(scenario().run.settle, scenario().workload.timeout);
-  if (trouble.clients) {
-    required.waiver = Waiver::kClientsCutOff;
-  } else if (working == 0) {
+  if (trouble.clients || working == 0) {
     required.waiver = Waiver::kNeedsNodes;
   } else if (serves == MustServe::kWithMajority &&
              2 * working <= servers_.size()) {
     required.waiver = Waiver::kNoMajority;
   } else if (lingers || !trouble.gray.empty()) {
-    required.waiver = Waiver::kGrayFailure;
+    required.waiver = Waiver::kNeedsNodes;
   }
   return required;
 }

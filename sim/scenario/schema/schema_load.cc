@@ -360,6 +360,10 @@ const Table& ExpectTable() {
            "survives",
            "require the cluster to recover after the faults; if false, it may "
            "stay unavailable after more faults than the design tolerates"),
+       Value<FlagCodec, &S::recovers_under_load>(
+           "recovers_under_load",
+           "require recovery under this load, network and disks; if false, as "
+           "in `fuzz`, an outage fails only if it continues in a fair world"),
        SubTable<&S::availability>("availability", AvailabilityTable),
        Value<Maybe<DurationCodec>, &S::write_outage>(
            "write_outage", "max time without a successful write", "\"2s\""),

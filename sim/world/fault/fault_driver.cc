@@ -173,6 +173,14 @@ void FaultDriver::Withdraw(const std::vector<std::string>& ids) {
   }
 }
 
+void FaultDriver::Freeze() {
+  healed_ = true;
+  for (Fault& fault : faults_) {
+    world_->Cancel(fault.event);
+    if (fault.state != State::kInForce) Retire(&fault);
+  }
+}
+
 std::vector<const ResolvedFault*> FaultDriver::InForce() const {
   std::vector<const ResolvedFault*> all;
   for (const Fault& fault : faults_) {

@@ -64,6 +64,8 @@ class FaultDriver {
   // Ends the faults with these ids if they are active, and cancels them if they
   // have not fired. The other faults keep their plan.
   void Withdraw(const std::vector<std::string>& ids);
+  // From now on, no fault begins, and none ends unless it is withdrawn.
+  void Freeze();
   // Fires a fault that is not in the plan, at once; its trigger is ignored.
   void Strike(FaultSpec fault);
   // True if a crash or pause that HealAllBut left in force keeps the node from

@@ -109,6 +109,16 @@ void SimNetwork::SetModel(NodeId from, NodeId to, const LinkModel& model) {
   links_[index].model = model;
 }
 
+Nanos SimNetwork::MakeFastAndReliable() {
+  port_bytes_per_second_ = 0;
+  Nanos until = 0;
+  for (Link& link : links_) {
+    link.model = LinkModel{};
+    until = std::max({until, link.line_free, link.last_arrival});
+  }
+  return until;
+}
+
 const LinkModel& SimNetwork::model(NodeId from, NodeId to) const {
   const std::uint32_t index = FindLink(from, to);
   WR_CHECK(index != kNoIndex);

@@ -93,6 +93,9 @@ class SimNetwork {
   // Replaces the model of one link. REQUIRES: HasLink(from, to).
   void SetModel(NodeId from, NodeId to, const LinkModel& model);
   const LinkModel& model(NodeId from, NodeId to) const;
+  // Gives all links the default model, and all ports unlimited bandwidth.
+  // Returns the time until which earlier messages may still delay new ones.
+  Nanos MakeFastAndReliable();
   bool HasLink(NodeId from, NodeId to) const;
   // Sets the trace that logs the messages of `party`; null: none. The trace
   // stays set when the party restarts.
@@ -254,8 +257,8 @@ class SimNetwork {
   void MaybeCorrupt(Link& link, std::uint64_t ordinal, std::string* bytes);
   bool ChanceWithFaults(Link& link, Draw draw, std::uint64_t ordinal,
                         std::uint32_t base_ppm,
-                        std::uint32_t LinkWorsening::* added,
-                        std::uint64_t LinkFaultEffect::* count);
+                        std::uint32_t LinkWorsening::*added,
+                        std::uint64_t LinkFaultEffect::*count);
 
   Message* Launch(Link& link, std::string&& bytes, Nanos departs, Nanos travel,
                   bool ahead = false);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "sim/harness/fair_world.h"
 
 namespace wringer::sim {
 namespace {
@@ -84,6 +85,25 @@ TEST_F(InterventionsTest, LastingDamageIsNotTested) {
   EXPECT_EQ(OutageToTest(&outages), &outages[1]);
   outages.pop_back();
   EXPECT_EQ(OutageToTest(&outages), nullptr);
+}
+
+TEST_F(InterventionsTest, AnOutageOutlivesItsCauseAfterFourRecoveryTimes) {
+  Scenario scenario;
+  AddFault("crash", FaultKind::kCrash, 10, 14);
+  EXPECT_TRUE(OutlivesItsCause(outage_, scenario, ledger_));
+  AddFault("pause", FaultKind::kPause, 14, 15);
+  EXPECT_FALSE(OutlivesItsCause(outage_, scenario, ledger_));
+  outage_.open = true;
+  EXPECT_TRUE(OutlivesItsCause(outage_, scenario, ledger_));
+}
+
+TEST(FairWorldTest, NineOfTenCallsMustSucceedOrHalfWhileFaultsRemain) {
+  EXPECT_FALSE(FailsTooOften({.ok = 90, .all = 100}, false));
+  EXPECT_TRUE(FailsTooOften({.ok = 89, .all = 100}, false));
+  EXPECT_FALSE(FailsTooOften({.ok = 50, .all = 100}, true));
+  EXPECT_TRUE(FailsTooOften({.ok = 49, .all = 100}, true));
+  EXPECT_FALSE(FailsTooOften({.ok = 1, .all = 3}, false));
+  EXPECT_TRUE(FailsTooOften({.ok = 1, .all = 4}, false));
 }
 
 }  // namespace

@@ -542,6 +542,11 @@ void Cluster::StopClients() {
   for (auto& host : clients_) host->client().Stop();
 }
 
+void Cluster::BeginFairLoad(std::uint32_t calls_per_second) {
+  source().BeginFairLoad(calls_per_second);
+  for (auto& host : clients_) host->client().BeginFairLoad();
+}
+
 bool Cluster::ClientsIdle() const {
   return absl::c_all_of(clients_,
                         [](const auto& host) { return host->client().idle(); });

@@ -100,6 +100,8 @@ class Cluster final : public FaultTarget,
   // `elapsed`: time since the clock of the scenario started.
   void StartClients(Nanos elapsed);
   void StopClients();
+  // See Deployment::BeginFairWorld.
+  void BeginFairLoad(std::uint32_t calls_per_second);
   bool ClientsIdle() const;
   // True if the workload has no further call to make or to wait for.
   bool ClientsFinished() const;

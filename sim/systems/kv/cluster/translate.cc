@@ -103,16 +103,6 @@ std::vector<std::string> FirstKeys(const Scenario& scenario,
   return first;
 }
 
-// The nodes in the zone of `node`; only `node` if it is in no zone.
-std::vector<NodeId> RegionOf(const Scenario& scenario, NodeId node) {
-  for (const Zone& zone : scenario.cluster.zones) {
-    std::vector<NodeId> nodes = zone.nodes;
-    absl::c_sort(nodes);
-    if (absl::c_binary_search(nodes, node)) return nodes;
-  }
-  return {node};
-}
-
 }  // namespace
 
 std::vector<client::GroupNodes> GroupsOf(const Scenario& scenario) {
@@ -180,7 +170,7 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
   options.cluster = kClusterId;
   options.replication = ReplicationOptionsOf(scenario);
   options.replication.self = self;
-  options.replication.region = RegionOf(scenario, self);
+  options.replication.region = RegionOf(scenario.cluster, self);
   options.replication.bootstrap = bootstrap;
   options.replication.random_key =
       RandomKey(seed, Purpose("replication"), self.value());

@@ -75,6 +75,15 @@ void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
       "detectors are for primary_backup and quorum");
 }
 
+std::vector<NodeId> RegionOf(const ClusterSpec& cluster, NodeId node) {
+  for (const Zone& zone : cluster.zones) {
+    std::vector<NodeId> nodes = zone.nodes;
+    std::ranges::sort(nodes);
+    if (std::ranges::binary_search(nodes, node)) return nodes;
+  }
+  return {node};
+}
+
 bool LeasesHold(const Scenario& s, Ppm bound, FaultKind kind) {
   return WantsLeases(s) && ClocksWithin(s, bound, kind);
 }

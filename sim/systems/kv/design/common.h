@@ -35,6 +35,9 @@ void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics);
 // the key that sets this time.
 Design::Patience FailoverTimeoutOf(const Scenario& s);
 
+// The nodes in the zone of `node`, ascending; only `node` if it is in no zone.
+std::vector<NodeId> RegionOf(const ClusterSpec& cluster, NodeId node);
+
 // ---- leases -----------------------------------------------------------------
 
 inline bool WantsLeases(const Scenario& s) {
@@ -68,6 +71,10 @@ inline std::size_t MajorityOf(const std::vector<NodeId>& nodes) {
 // without it, for example because it has failed permanently.
 std::vector<NodeId> Remaining(std::vector<NodeId> nodes,
                               const ClusterState& state);
+inline bool AnyLost(const std::vector<NodeId>& nodes,
+                    const ClusterState& state) {
+  return Remaining(nodes, state).size() < nodes.size();
+}
 // Names the nodes that do not boot because their files are damaged. Nullopt if
 // there are none.
 std::optional<Waived> WhoRefuses(const ClusterState& state);

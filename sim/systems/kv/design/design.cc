@@ -4,6 +4,7 @@
 #include "engine/base/check.h"
 #include "engine/settings/diagnostics_by_path.h"
 #include "sim/scenario/names.h"
+#include "sim/systems/kv/design/common.h"
 #include "sim/systems/kv/oracle/promises.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 
@@ -50,6 +51,11 @@ void Design::CheckCommand(const Scenario& s, const FaultSpec& command,
       config ? "config faults are for primary_backup"
              : "membership faults are for raft; primary_backup takes config "
                "faults");
+}
+
+bool Design::CanServe(const Scenario&, const ClusterState& state,
+                      std::optional<ReadLevelSpec::Kind>) const {
+  return !AnyLost(state.Replicas(), state);
 }
 
 CopyGuarantees Design::GuaranteesOfCopies(const Scenario&) const { return {}; }

@@ -168,8 +168,16 @@ class Design {
   virtual Nanos FailoverTime(const Scenario& s, bool /*stalls*/) const {
     return RepairTime(s);
   }
-  // True if the cluster still serves when all nodes with state.IsLost() fail
-  // permanently.
+  // What a request needs, according to the protocol. True if the nodes that are
+  // not lost must serve the workload's writes or, if `read` is set, reads of
+  // that level, after FailoverTime. They reach each other and the clients.
+  // A read needs at least what a write needs, because both wait for the
+  // client's session and in its queue. REQUIRES: nodes that do not run are
+  // lost. Tested in both directions by required_service_test.cc.
+  virtual bool CanServe(const Scenario& s, const ClusterState& state,
+                        std::optional<ReadLevelSpec::Kind> read) const;
+  // True if the cluster still serves and converges when all nodes with
+  // state.IsLost() fail permanently, whatever happens until then.
   virtual bool CanSpareLost(const Scenario& s,
                             const ClusterState& state) const = 0;
   // True if a node that can only send, or only receive, does not stop the

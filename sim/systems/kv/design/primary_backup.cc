@@ -14,6 +14,7 @@
 #include "sim/harness/nemesis/chooser.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/names.h"
+#include "sim/scenario/system_schema.h"
 #include "sim/systems/kv/design/common.h"
 #include "sim/systems/kv/oracle/promises.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
@@ -308,11 +309,13 @@ std::optional<Waived> WhyNobodyInSync(const Scenario& s,
   const PrimaryBackupOptions& pb = OptionsOf(s);
   // The config service notices that a replica's log has become shorter, even if
   // the replica does not. If the design syncs its copies, the service does not
-  // make such a replica primary.
-  const auto forgot = [&](NodeId node, const replication::Status& status) {
-    return status.forgot || (CopiesAreSynced(s) && state.LogWentBack(node));
-  };
+  // make such a replica primary. Otherwise it does, but only once it has heard
+  // from all in-sync replicas (ConfigJudge::LastResort).
   const replication::ClusterView& view = *state.ConfigView();
+  const bool last_resort = !CopiesAreSynced(s) && !AnyLost(view.in_sync, state);
+  const auto forgot = [&](NodeId node, const replication::Status& status) {
+    return status.forgot || (!last_resort && state.LogWentBack(node));
+  };
   std::vector<NodeId> lost;
   LogPosition best;
   for (const NodeId node : view.in_sync) {
@@ -545,6 +548,8 @@ class PrimaryBackup final : public Design {
            2 * (FailoverTimeoutOf(s).wait + pb.lease + pb.degrade_after);
   }
 
+  bool CanServe(const Scenario& s, const ClusterState& state,
+                std::optional<ReadLevelSpec::Kind> read) const override;
   bool CanSpareLost(const Scenario& s,
                     const ClusterState& state) const override;
 
@@ -699,6 +704,51 @@ OracleGuarantees PrimaryBackup::GuaranteesForOracles(const Scenario& s) const {
           .leases = PrimaryLeasesHold(s),
           .drift_bound = pb.drift_bound,
           .shared_leases = replication::IsChain(pb.ship)};
+}
+
+bool PrimaryBackup::CanServe(const Scenario& s, const ClusterState& state,
+                             std::optional<ReadLevelSpec::Kind> read) const {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  const auto* const view = TakesEpochs(pb) ? state.ConfigView() : nullptr;
+  const std::vector<NodeId> service = ConfigNodesOf(s);
+  const bool grants = view != nullptr &&
+                      Remaining(service, state).size() >= MajorityOf(service) &&
+                      !WhyNobodyAppoints(state, /*forgetful=*/true);
+  const std::vector<NodeId> live = Remaining(state.Replicas(), state);
+  const bool has_primary = absl::c_any_of(live, [&](NodeId node) {
+    return state.StatusOf(node)->role == replication::Role::kLeader &&
+           (view == nullptr || view->primary == node);
+  });
+  const bool fails_over =
+      IsFenced(s) ? grants && !WhyNobodyInSync(s, state) : IsUnfenced(s);
+  if (live.empty() || (!has_primary && !fails_over)) return false;
+
+  // A new epoch leaves out the replicas that do not respond.
+  const bool new_epoch =
+      grants && (pb.degrade == DegradeRule::kShrink ||
+                 !absl::c_linear_search(live, view->primary));
+  const auto& in_sync = view != nullptr ? view->in_sync : state.Replicas();
+  const bool all_respond = new_epoch || !AnyLost(in_sync, state);
+  // Either the service or all backups must confirm that the primary still is
+  // the primary, if its writes do not.
+  const bool confirmed = grants || all_respond;
+  if (read == ReadLevelSpec::Kind::kLease && !confirmed) return false;
+  const bool asks_all = replication::IsChain(pb.ship) ||
+                        read == ReadLevelSpec::Kind::kStrong ||
+                        read == ReadLevelSpec::Kind::kBounded;
+  if (asks_all && !all_respond) return false;
+  if (pb.ack == AckRule::kAsync) return confirmed || !IsFenced(s);
+  if (pb.degrade == DegradeRule::kAsync) return true;
+  if (all_respond && pb.degrade == DegradeRule::kShrink) return true;
+  // Only the service adds replicas to the in-sync set.
+  const std::size_t copies =
+      grants ? live.size() : Remaining(in_sync, state).size();
+  // A synchronous primary that may not shrink never responds alone.
+  const bool sync = pb.ack == AckRule::kSync;
+  if (copies < (sync ? std::min(2u, s.cluster.nodes) : pb.k + 1)) return false;
+  const WriteLevelSpec& level = s.workload.levels.write;
+  return (all_respond || !(sync || WritesWaitForAll(s))) &&
+         (level.kind != WriteLevelSpec::Kind::kCount || copies >= level.copies);
 }
 
 // The remaining nodes must include a replica with all acknowledged writes,

@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "engine/design/check_design.h"
@@ -212,6 +213,30 @@ std::uint32_t Scaled(std::uint32_t x, std::uint32_t n, std::uint32_t fewer) {
   return std::max(1u, x * fewer / n);
 }
 
+// True if the nodes that are not lost can serve every key. Any key may have all
+// the lost nodes among its `owners`.
+bool HasQuorums(const Scenario& s, const std::vector<NodeId>& nodes,
+                std::size_t owners, const ClusterState& state,
+                std::optional<ReadLevelSpec::Kind> read) {
+  const QuorumOptions& q = Kv(s).replication.quorum;
+  const std::size_t live = Remaining(nodes, state).size();
+  const std::size_t left = owners - std::min(owners, nodes.size() - live);
+  // One node can keep the hints for all owners. It stores each only once that
+  // owner has not responded in time.
+  const bool hints_count = (q.sloppy || s.workload.levels.write.kind ==
+                                            WriteLevelSpec::Kind::kAny) &&
+                           q.hints && s.workload.timeout > q.request_timeout;
+  if (hints_count ? live == 0 : left < CopiesOfAWrite(s)) return false;
+  if (DesignOf(s).GuaranteesOfCopies(s).WritesReadFirst() && left < q.r) {
+    return false;
+  }
+  if (!read) return true;
+  if (read == ReadLevelSpec::Kind::kLocal) return left > 0;
+  const bool writes_back =
+      read == ReadLevelSpec::Kind::kStrong || q.repair == RepairRule::kBlocking;
+  return left >= (writes_back ? std::max(q.r, q.w) : q.r);
+}
+
 class Quorum final : public Design {
  public:
   const DesignFacts& facts() const override { return kQuorumFacts; }
@@ -380,6 +405,21 @@ class Quorum final : public Design {
   // Nodes serve as soon as they notice that the others answer again.
   Nanos FailoverTime(const Scenario& s, bool) const override {
     return 4 * kSecond + 2 * Kv(s).replication.quorum.request_timeout;
+  }
+
+  // With regions, a request needs the quorums of the region that gets it.
+  // Clients leave a region in which no node responds.
+  bool CanServe(const Scenario& s, const ClusterState& state,
+                std::optional<ReadLevelSpec::Kind> read) const override {
+    const QuorumOptions& q = Kv(s).replication.quorum;
+    if (q.scope != QuorumScope::kRegion) {
+      return HasQuorums(s, state.Replicas(), q.n, state, read);
+    }
+    const std::vector<NodeId> live = Remaining(state.Replicas(), state);
+    return !live.empty() && absl::c_all_of(live, [&](NodeId node) {
+      const std::vector<NodeId> region = RegionOf(s.cluster, node);
+      return HasQuorums(s, region, region.size(), state, read);
+    });
   }
 
   // Assumes the worst case: all lost nodes are owners of the same key. The

@@ -77,6 +77,16 @@ class RaftElection {
                  ": no remaining voter has a record of its votes");
   }
 
+  // True if a node that runs now can be elected.
+  bool HasCandidate() const {
+    return absl::c_any_of(
+        Remaining(state_.Replicas(), state_), [&](NodeId node) {
+          const replication::Status* const status = state_.StatusOf(node);
+          return status != nullptr && status->voter && state_.VotesFrom(node) &&
+                 node != witness_ && !WhyNotElected(node);
+        });
+  }
+
  private:
   enum class Vote : std::uint8_t { kYes, kLogIsLonger, kNever };
 
@@ -272,6 +282,16 @@ class Raft final : public Design {
   Nanos FailoverTime(const Scenario& s, bool stalls) const override {
     // One timeout to notice a dead leader, and split votes.
     return stalls ? RepairTime(s) : 5 * Kv(s).replication.raft.election.high;
+  }
+
+  // A leader, and the majority that elects it, also commit its entries and
+  // confirm its reads.
+  bool CanServe(const Scenario& s, const ClusterState& state,
+                std::optional<ReadLevelSpec::Kind>) const override {
+    std::vector<NodeId> members = state.Replicas();
+    std::erase_if(members, [&](NodeId node) { return !IsMember(node, state); });
+    return RaftElection(state, WitnessOf(s)).HasCandidate() &&
+           (WhyWritesNeedAll(s).ok() || !AnyLost(members, state));
   }
 
   // The nodes that are left must be a majority of every set of voters that some

@@ -1,6 +1,6 @@
 wringer_library(
   sim_kv_run
-  SOURCES background_work.cc catch_up.cc curve_recorder.cc detector_agreement.cc final_reads.cc
+  SOURCES background_work.cc curve_recorder.cc detector_agreement.cc final_reads.cc
           healthy_core.cc kv_deployment.cc probe_client.cc recoverability.cc
           required_service.cc restart_timer.cc run_oracles.cc settling.cc
           shadow_recovery.cc

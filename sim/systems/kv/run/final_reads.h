@@ -26,6 +26,7 @@ inline constexpr std::uint64_t kPreloadIds = 1;
 inline constexpr std::uint64_t kFinalReadIds = 2;
 inline constexpr std::uint64_t kProbeIds = 3;
 inline constexpr std::uint64_t kQueryIds = 4;
+inline constexpr std::uint64_t kLastWriteIds = 5;
 inline OpId ScriptOpId(std::uint64_t series, std::uint64_t number) {
   return OpId((series << 40) + number + 1);
 }

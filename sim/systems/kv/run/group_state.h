@@ -16,9 +16,11 @@ namespace wringer::sim {
 
 class GroupState : public ClusterState {
  public:
-  // REQUIRES: `cluster` and `group` outlive this object.
-  GroupState(const Cluster* cluster, const client::GroupNodes* group)
-      : cluster_(cluster), group_(group) {}
+  // `damaged`: the nodes whose disks a fault has damaged. REQUIRES: all
+  // arguments outlive this object.
+  GroupState(const Cluster* cluster, const client::GroupNodes* group,
+             const std::set<NodeId>* damaged)
+      : cluster_(cluster), group_(group), damaged_(*damaged) {}
 
   GroupId group() const { return group_->group; }
 
@@ -49,6 +51,10 @@ class GroupState : public ClusterState {
   LogPosition DurableLog(NodeId replica) const final {
     return ReplicaOf(replica)->Inspect().durable.log;
   }
+  bool LogWentBack(NodeId replica) const final {
+    return damaged_.contains(replica) &&
+           DurableLog(replica) < cluster_->LongestLog(replica, group());
+  }
 
  protected:
   const Cluster& cluster() const { return *cluster_; }
@@ -60,14 +66,15 @@ class GroupState : public ClusterState {
 
   const Cluster* const cluster_;
   const client::GroupNodes* const group_;
+  const std::set<NodeId>& damaged_;
 };
 
 // The state of a group as if the nodes in `lost` had failed permanently.
 class ClusterWithout final : public GroupState {
  public:
   ClusterWithout(const Cluster* cluster, const client::GroupNodes* group,
-                 const std::set<NodeId>* lost)
-      : GroupState(cluster, group), lost_(*lost) {}
+                 const std::set<NodeId>* damaged, const std::set<NodeId>* lost)
+      : GroupState(cluster, group, damaged), lost_(*lost) {}
 
   bool IsLost(NodeId node) const override { return lost_.contains(node); }
   bool Refuses(NodeId) const override { return false; }

@@ -15,10 +15,10 @@ using Nodes = std::vector<NodeId>;
 
 // True if the cluster can serve without the nodes in `lost`.
 bool CanSpare(const Scenario& scenario, const Cluster& cluster,
-              const std::set<NodeId>& lost) {
+              const std::set<NodeId>& damaged, const std::set<NodeId>& lost) {
   return absl::c_all_of(cluster.all_groups(), [&](const auto& group) {
-    return CanServeWithoutLost(scenario, cluster,
-                               ClusterWithout(&cluster, &group, &lost));
+    return CanServeWithoutLost(
+        scenario, cluster, ClusterWithout(&cluster, &group, &damaged, &lost));
   });
 }
 
@@ -121,7 +121,7 @@ std::set<NodeId> DrawLost(const Scenario& scenario, const Cluster& cluster,
   std::set<NodeId> without = damaged;
   for (const NodeId node : order) {
     without.insert(node);
-    if (CanSpare(scenario, cluster, without)) {
+    if (CanSpare(scenario, cluster, damaged, without)) {
       lost.insert(node);
     } else if (!damaged.contains(node)) {
       without.erase(node);

@@ -53,34 +53,6 @@ reports::GroupOf OwnersIn(std::vector<DatedShards> tables,
   };
 }
 
-// Measures how long the replicas need to agree after the load. They may agree
-// early and then differ again, because the write of a client that still waits
-// arrives late. The time between must not count. So the result is the longest
-// single period in which they differed.
-class AgreementTimer {
- public:
-  explicit AgreementTimer(std::optional<Nanos> limit) : limit_(limit) {}
-
-  // `now` counts from the end of the load.
-  void Look(Nanos now, bool agree) {
-    if (agree && differed_) {
-      const Nanos length = now - agreed_at_;
-      // If the limit is exceeded, record the time since the end of the load:
-      // the report shows it as the moment at which the replicas agreed.
-      took_ = std::max(took_, limit_ && length > *limit_ ? now : length);
-    }
-    if (agree) agreed_at_ = now;
-    differed_ = !agree;
-  }
-  Nanos took() const { return took_; }
-
- private:
-  const std::optional<Nanos> limit_;
-  Nanos agreed_at_ = 0;
-  Nanos took_ = 0;
-  bool differed_ = true;
-};
-
 class KvDeployment final : public Deployment,
                            private Workload,
                            private PatientClient {
@@ -112,6 +84,11 @@ class KvDeployment final : public Deployment,
   bool RestartNodes() override;
   void AwaitConvergence() override;
   void RunFinalChecks() override;
+  void BeginFairWorld(std::uint32_t calls_per_second) override {
+    fair_ = true;
+    cluster_->StopSupervisor();
+    cluster_->BeginFairLoad(calls_per_second);
+  }
   void AdaptControlRun(Nanos time, Scenario* control,
                        RunOptions* options) const override;
   absl::Status Report() override;
@@ -160,6 +137,8 @@ class KvDeployment final : public Deployment,
   NodeId ReferenceReplica(const std::vector<const SimNode*>& core) const;
   void AskQuery();
   void RunFinalReads();
+  ProbeClient::Situation Situation() const;
+  void CheckPurge();
   void CollectCopies();
   void CollectOracles();
   void CollectMetrics();
@@ -210,6 +189,7 @@ class KvDeployment final : public Deployment,
   std::optional<RestartTimer> restarts_;
   std::optional<DesignRequirement> requirement_;
   bool copies_collected_ = false;
+  bool fair_ = false;
   Nanos last_failures_ = 0;  // until then, healed faults may halt a node
   std::vector<std::uint64_t> unread_;  // keys whose final read failed
 };
@@ -338,11 +318,14 @@ CallsView KvDeployment::Calls() const {
   // Without a log there are no sessions, so a client cannot resend a write.
   const bool loses_writes = scenario_.network.quality.loss > 0 &&
                             !DesignOf(scenario_).facts().has_log;
+  const bool evicts =
+      Kv(scenario_.cluster).sessions <= scenario_.workload.clients;
   return {result_.history,
           cluster_->sharded()
               ? OwnersIn(ShardMapsOf(cluster_->Tables()), result_.history)
               : nullptr,
-          scenario_.workload.clients, loses_writes};
+          scenario_.workload.clients, loses_writes,
+          fair_ && evicts ? "session unknown" : ""};
 }
 
 // Throughput is not compared, because it depends on where the leaders are.
@@ -627,18 +610,26 @@ void KvDeployment::ProbeRequests() {
   if (asks_query()) return;
   // A cluster that is still busy with the load cannot show that it is alive.
   if (result_.still_busy && !result_.stuck_waived) return;
+  prober_.ProbeAll(Situation(), &result_.liveness);
+}
+
+ProbeClient::Situation KvDeployment::Situation() const {
   const bool owners_differ =
       !oracles_.empty() && oracles_.front()->OwnersMayDisagree();
-  prober_.ProbeAll({.cluster = cluster_.get(),
-                    .core = core_.get(),
-                    .calls = Calls(),
-                    .unread = unread_,
-                    .silent_loss = TermWasReused() || owners_differ},
-                   &result_.liveness);
+  return {cluster_.get(), core_.get(), Calls(), unread_,
+          /*silent_loss=*/TermWasReused() || owners_differ};
+}
+
+void KvDeployment::RunFinalChecks() {
+  CheckPurge();
+  if (scenario_.workload.final_reads && result_.liveness.probed && !over() &&
+      result_.liveness.unanswered.empty() && result_.converged_after) {
+    prober_.WriteEveryKey(Situation(), &result_.liveness);
+  }
 }
 
 // Lets the replicas purge the tombstones that are left.
-void KvDeployment::RunFinalChecks() {
+void KvDeployment::CheckPurge() {
   const bool purges =
       scenario_.workload.ttl > 0 ||
       (cluster_->purges() != nullptr && scenario_.workload.mix.del > 0);

@@ -65,7 +65,7 @@ std::optional<Waived> WhyNoAnswer(const ProbeClient::Situation& situation,
     auto why = situation.core->WhyNoAnswer(group.group, reads);
     if (!why) continue;
     if (stream.group == 0 || stream.group == group.group.value()) return why;
-    other = Waived{Waiver::kNeedsOtherGroup, std::move(why->detail)};
+    other = Waived{Waiver::kNeedsNodes, std::move(why->detail)};
     if (group.group == kClusterGroup) return other;
   }
   // Only a move or a transaction that cannot end ties two groups together.
@@ -118,6 +118,36 @@ void ProbeClient::ProbeAll(const Situation& situation, LivenessFacts* facts) {
     note(Ask(cluster, scans));
   }
   facts->probed = !loop_->over();
+}
+
+void ProbeClient::WriteEveryKey(const Situation& situation,
+                                LivenessFacts* facts) {
+  constexpr std::size_t kWindow = 16;  // as for the final reads
+  Cluster* const cluster = situation.cluster;
+  std::vector<PlannedOp> puts;
+  for (std::uint64_t key = 0; key < cluster->source().key_count(); ++key) {
+    puts.push_back(Plan(Request::kPut, cluster->source().MakeGet(key, {}).key));
+    puts.back().id = ScriptOpId(kLastWriteIds, key);
+  }
+  const std::size_t first = history_.size();
+  // Shared with the callback, which may run after this function has returned.
+  const auto done = std::make_shared<bool>(false);
+  cluster->NewProbeClient(attempts_++, /*strong=*/false, &recorder_)
+      .StartScript(puts, kWindow, [done] { *done = true; });
+  // Every call has a deadline, so the script ends.
+  while (!*done && !loop_->over()) {
+    loop_->RunUntil(world_->now() + kSecond, [&done] { return *done; });
+  }
+  for (std::size_t i = 0; i < puts.size() && !loop_->over(); ++i) {
+    if (history_.ops()[first + i].outcome == reports::Outcome::kOk) continue;
+    const GroupId group = cluster->table().FindUserKey(puts[i].key).group;
+    const Stream stream{cluster->sharded() ? group.value() : 0, Request::kPut};
+    auto unanswered = Insist(cluster, stream, puts[i], /*strong=*/false);
+    if (!unanswered) continue;
+    unanswered->waived = WhyNoAnswer(situation, stream);
+    facts->unanswered.push_back(*std::move(unanswered));
+    return;
+  }
 }
 
 std::optional<Unanswered> ProbeClient::Ask(Cluster* cluster,

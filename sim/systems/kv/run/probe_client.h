@@ -2,8 +2,8 @@
 // until it is answered or the design's time is up. If it is served, the cluster
 // is alive, whatever happens to the workload.
 //
-// It writes only keys of its own, and its calls are no part of the history, so
-// it cannot hide a lost write from the checkers.
+// Until the final reads are done, it writes only keys of its own, and its calls
+// are no part of the history. So it cannot hide a lost write from the checkers.
 #ifndef WR_SIM_SYSTEMS_KV_RUN_PROBE_CLIENT_H_
 #define WR_SIM_SYSTEMS_KV_RUN_PROBE_CLIENT_H_
 
@@ -45,6 +45,10 @@ class ProbeClient {
   // Sends the requests that were not shown to work since the core was healed.
   // Sets `probed` and adds to `unanswered`.
   void ProbeAll(const Situation& situation, LivenessFacts* facts);
+  // Overwrites every key of the workload, which spares half of them after the
+  // load (op_source.h). Adds the first key that takes no write to `unanswered`.
+  // REQUIRES: no check reads the data afterwards.
+  void WriteEveryKey(const Situation& situation, LivenessFacts* facts);
 
  private:
   // Like Ask, for one key of the workload at the level of the final reads.

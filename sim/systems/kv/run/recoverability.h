@@ -87,16 +87,13 @@ class Recoverability {
   class Group final : public GroupState {
    public:
     Group(const Recoverability* owner, const client::GroupNodes* group)
-        : GroupState(owner->cluster_, group), owner_(*owner) {}
+        : GroupState(owner->cluster_, group, &owner->damaged_),
+          owner_(*owner) {}
 
     // True if the node has failed or has left the group.
     bool IsLost(NodeId node) const override;
     bool Refuses(NodeId node) const override {
       return owner_.Refuses(node, group());
-    }
-    bool LogWentBack(NodeId node) const override {
-      return owner_.damaged_.contains(node) &&
-             DurableLog(node) < cluster().LongestLog(node, group());
     }
     const char* HowLost() const override;
 

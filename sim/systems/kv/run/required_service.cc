@@ -1,7 +1,6 @@
 #include "sim/systems/kv/run/required_service.h"
 
-#include <algorithm>
-#include <utility>
+#include <set>
 
 #include "absl/algorithm/container.h"
 #include "sim/systems/kv/design/design.h"
@@ -12,55 +11,12 @@
 #include "sim/systems/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
-namespace {
-
-std::optional<Waiver> WaiverIn(const std::optional<Waived>& waived) {
-  return waived ? std::optional(waived->waiver) : std::nullopt;
-}
-
-}  // namespace
-
-ServiceRequirement DesignRequirement::At(const FaultState& faults) {
-  if (faults.changed) ReadLedger();
-  const bool moved = NoteMove();
-  if (faults.changed || moved) catch_up_.SetGoals();
-  catch_up_.Look();
-  ServiceRequirement required = Requirement(faults);
-  required.restarts_clock = moved;
-  return required;
-}
-
-// The moves that faults have ordered wait for each other in the directory. So
-// such a fault ends only when its shard has the new owner.
-bool DesignRequirement::NoteMove() {
-  const ShardEpoch epoch = cluster_->table().epoch();
-  if (std::exchange(epoch_, epoch) == epoch || moves_ended_ == moves_ordered_) {
-    return false;
-  }
-  ++moves_ended_;
-  return true;
-}
-
-void DesignRequirement::ReadLedger() {
-  const Ledger& ledger = driver_->Audit();
-  core_->NoteFaults(ledger);
-  moves_ordered_ = 0;
-  for (const LedgerEntry& entry : ledger.entries()) {
-    moves_ordered_ +=
-        entry.fired && (entry.fault.kind == FaultKind::kMoveShard ||
-                        entry.fault.kind == FaultKind::kMergeShard);
-    silent_loss_ |= entry.effect.silent_losses > 0;
-  }
-}
 
 std::optional<Waiver> DesignRequirement::CommonWaiver(
     const FaultState& faults) const {
-  const Nanos now = faults.now;
   if (core_->OnlyCopyIsDamaged()) return Waiver::kDamagedDisk;
   if (silent_loss_) return Waiver::kSilentLoss;
-  if (now < faults.calm_since) return Waiver::kGrayFailure;
-  // After the load, a burst is a part of what the control run must carry, too.
-  if (now < scenario_.run.length && load_.InBurst(now)) return Waiver::kBurst;
+  if (faults.now < faults.calm_since) return Waiver::kNeedsNodes;
   return std::nullopt;
 }
 
@@ -96,30 +52,43 @@ Trouble DesignRequirement::TroubleOf(const client::GroupNodes& group) const {
 auto DesignRequirement::WaiversOf(const client::GroupNodes& group,
                                   const Trouble& trouble) const
     -> GroupWaivers {
-  const auto both = [](Waiver waiver) { return GroupWaivers{waiver, waiver}; };
-  if (trouble.clients) return both(Waiver::kClientsCutOff);
-  const ClusterWithout state(cluster_, &group, &trouble.nodes);
+  const Design& design = DesignOf(scenario_);
+  std::set<NodeId> absent = trouble.nodes;
+  for (const NodeId node : group.nodes) {
+    if (!cluster_->KeepsReplica(node, group.group)) absent.insert(node);
+  }
+  const ClusterWithout state(cluster_, &group, &core_->damaged(), &absent);
   const bool slow_leader = absl::c_any_of(trouble.slow, [&](NodeId node) {
     const replication::Status* const status = state.StatusOf(node);
     return status != nullptr && status->role == replication::Role::kLeader;
   });
-  if (slow_leader || (!trouble.gray.empty() &&
-                      !DesignOf(scenario_).WithstandsOneWayLinks(scenario_))) {
-    return both(Waiver::kGrayFailure);
+  if (trouble.clients || slow_leader ||
+      (!trouble.gray.empty() && !design.WithstandsOneWayLinks(scenario_))) {
+    return {Waiver::kNeedsNodes, Waiver::kNeedsNodes, Waiver::kNeedsNodes};
   }
-  if (auto why = WhyGroupCannotAnswer(scenario_, state, /*reads=*/false)) {
-    return both(why->waiver);
+  const auto waiver =
+      [&](std::optional<ReadLevelSpec::Kind> read) -> std::optional<Waiver> {
+    if (design.CanServe(scenario_, state, read)) return std::nullopt;
+    const auto why = WhyGroupCannotAnswer(scenario_, state, /*reads=*/false);
+    return why ? why->waiver : Waiver::kNeedsNodes;
+  };
+  return {waiver(std::nullopt), waiver(scenario_.workload.levels.read.kind),
+          waiver(ReadLevelSpec::Kind::kStrong)};
+}
+
+bool DesignRequirement::LeadersAreApart() const {
+  std::set<NodeId> leaders;
+  for (const client::GroupNodes& group : cluster_->all_groups()) {
+    for (const NodeId id : group.nodes) {
+      const SimNode& node = *cluster_->FindNode(id);
+      if (node.Serves(group.group) && node.Find(group.group)->leads()) {
+        leaders.insert(id);
+      }
+    }
   }
-  if (!trouble.nodes.empty() &&
-      !CanServeWithoutLost(scenario_, *cluster_, state)) {
-    return both(Waiver::kNeedsNodes);
-  }
-  // Such a read needs no node that a write does not need.
-  if (scenario_.workload.levels.read.kind == ReadLevelSpec::Kind::kLeader) {
-    return {};
-  }
-  return {std::nullopt,
-          WaiverIn(WhyGroupCannotAnswer(scenario_, state, /*reads=*/true))};
+  return !FindTrouble({leaders.begin(), leaders.end()}, {}, kNoNode,
+                      driver_->InForce())
+              .nodes.empty();
 }
 
 bool DesignRequirement::WaitsForUpgrade() const {
@@ -133,29 +102,31 @@ bool DesignRequirement::WaitsForUpgrade() const {
          !driver_->InForce().empty();
 }
 
-ServiceRequirement DesignRequirement::Requirement(
-    const FaultState& faults) const {
+ServiceRequirement DesignRequirement::At(const FaultState& faults) {
+  if (faults.changed) {
+    const Ledger& ledger = driver_->Audit();
+    core_->NoteFaults(ledger);
+    for (const LedgerEntry& entry : ledger.entries()) {
+      silent_loss_ |= entry.effect.silent_losses > 0;
+    }
+  }
   std::map<GroupId, GroupWaivers> groups;
   std::set<NodeId> silent;
-  bool catching_up = false;
   bool stalls = false;
   const std::optional<Waiver> common = CommonWaiver(faults);
+  // For the requests that may touch every group.
+  std::optional<Waiver> any = common;
+  std::optional<Waiver> transactions = common;
   for (const client::GroupNodes& group : cluster_->all_groups()) {
-    Trouble trouble = TroubleOf(group);
+    const Trouble trouble = TroubleOf(group);
     stalls |= !trouble.gray.empty();
     silent.insert(trouble.nodes.begin(), trouble.nodes.end());
-    GroupWaivers own = WaiversOf(group, trouble);
-    if (auto behind = catch_up_.NodesOf(group.group);
-        !own.writes && !behind.empty()) {
-      trouble.nodes.merge(behind);
-      own = WaiversOf(group, trouble);
-      catching_up |= own.writes.has_value();
-    }
-    groups[group.group] = {own.writes ? own.writes : common,
-                           own.reads ? own.reads : common};
+    const GroupWaivers own = WaiversOf(group, trouble);
+    groups[group.group] = {
+        own.writes ? own.writes : common, own.reads ? own.reads : common, {}};
+    if (own.reads) any = own.reads;
+    if (own.transactions) transactions = own.transactions;
   }
-  std::optional<Waiver> any;
-  for (const auto& [id, group] : groups) any = any ? any : group.reads;
   for (const ResolvedFault* fault : driver_->InForce()) {
     stalls |= InfoOf(fault->pinned.kind).causes == NodeState::kMayHang;
   }
@@ -163,14 +134,22 @@ ServiceRequirement DesignRequirement::Requirement(
   const bool moves =
       cluster_->MovesShards() && (any || !driver_->InForce().empty());
   const bool lost_way = cluster_->sharded() && groups[kClusterGroup].reads;
-  std::optional<Waiver> other;
+  // A transaction that has lost its client keeps its locks until the leaders of
+  // its groups have agreed on its outcome. Scans wait for these locks.
+  const bool resp = scenario_.workload.through == ClientPath::kResp;
+  const bool locks = resp || scenario_.workload.mix.has_transactions();
+  if (!transactions && locks && cluster_->sharded() && LeadersAreApart()) {
+    transactions = Waiver::kNeedsNodes;
+  }
   // The commands of a Redis connection wait for each other, whatever their
-  // keys.
-  const bool in_order = any && scenario_.workload.through == ClientPath::kResp;
-  if (moves || lost_way || in_order) other = Waiver::kNeedsOtherGroup;
-  std::optional<Waiver> spanning = any ? any : other;
+  // keys, and some of them are transactions.
+  const bool in_order =
+      resp && (DesignOf(scenario_).facts().has_log ? transactions : any);
+  std::optional<Waiver> other;
+  if (moves || lost_way || in_order) other = Waiver::kNeedsNodes;
+  std::optional<Waiver> spanning = locks && transactions ? transactions : any;
+  if (!spanning) spanning = other;
   ServiceRequirement required{RecoveryTimeOf(scenario_, silent.size(), stalls)};
-  required.catching_up = catching_up;
   const auto waive = [&](std::uint32_t group, Request request,
                          std::optional<Waiver> waiver) {
     if (waiver) required.waivers.emplace(Stream{group, request}, *waiver);

@@ -10,9 +10,7 @@
 #include <vector>
 
 #include "sim/harness/deployment.h"
-#include "sim/scenario/load_curve.h"
 #include "sim/systems/kv/cluster/cluster.h"
-#include "sim/systems/kv/run/catch_up.h"
 #include "sim/systems/kv/run/recoverability.h"
 #include "sim/world/fault/fault_driver.h"
 #include "sim/world/fault/trouble.h"
@@ -24,12 +22,7 @@ class DesignRequirement {
   // All arguments must outlive this object.
   DesignRequirement(const Scenario* scenario, Cluster* cluster,
                     FaultDriver* driver, Recoverability* core)
-      : scenario_(*scenario),
-        cluster_(cluster),
-        driver_(driver),
-        core_(core),
-        load_(&scenario->workload),
-        catch_up_(cluster) {}
+      : scenario_(*scenario), cluster_(cluster), driver_(driver), core_(core) {}
 
   // See Deployment::RequiredService.
   ServiceRequirement At(const FaultState& faults);
@@ -38,17 +31,16 @@ class DesignRequirement {
   struct GroupWaivers {
     std::optional<Waiver> writes;
     std::optional<Waiver> reads;
+    std::optional<Waiver> transactions;  // which read at the level "strong"
   };
 
-  void ReadLedger();
-  // True if a move that a fault has ordered has ended since the last call.
-  bool NoteMove();
-  ServiceRequirement Requirement(const FaultState& faults) const;
   // Applies to all groups.
   std::optional<Waiver> CommonWaiver(const FaultState& faults) const;
   Trouble TroubleOf(const client::GroupNodes& group) const;
   GroupWaivers WaiversOf(const client::GroupNodes& group,
                          const Trouble& trouble) const;
+  // True if a fault is on a link between the leaders of two groups.
+  bool LeadersAreApart() const;
   // True if the workload needs a format that some group cannot have yet.
   bool WaitsForUpgrade() const;
 
@@ -56,11 +48,6 @@ class DesignRequirement {
   Cluster* const cluster_;
   FaultDriver* const driver_;
   Recoverability* const core_;
-  const LoadCurve load_;
-  CatchUp catch_up_;
-  ShardEpoch epoch_;  // of the shard table at the last look
-  std::size_t moves_ordered_ = 0;
-  std::size_t moves_ended_ = 0;
   bool silent_loss_ = false;
 };
 

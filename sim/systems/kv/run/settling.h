@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "engine/base/types.h"
@@ -77,6 +78,34 @@ bool IsBusy(const Backlog& before, const Backlog& now);
 // Describes why the cluster has not settled, for example "replicas differ: n1
 // executed 154 entries, n3 120; 2 operations without a response".
 std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster);
+
+// Measures how long the replicas need to agree after the load. They may agree
+// early and then differ again, because the write of a client that still waits
+// arrives late. The time between must not count. So the result is the longest
+// single period in which they differed.
+class AgreementTimer {
+ public:
+  explicit AgreementTimer(std::optional<Nanos> limit) : limit_(limit) {}
+
+  // `now` counts from the end of the load.
+  void Look(Nanos now, bool agree) {
+    if (agree && differed_) {
+      const Nanos length = now - agreed_at_;
+      // If the limit is exceeded, record the time since the end of the load:
+      // the report shows it as the moment at which the replicas agreed.
+      took_ = std::max(took_, limit_ && length > *limit_ ? now : length);
+    }
+    if (agree) agreed_at_ = now;
+    differed_ = !agree;
+  }
+  Nanos took() const { return took_; }
+
+ private:
+  const std::optional<Nanos> limit_;
+  Nanos agreed_at_ = 0;
+  Nanos took_ = 0;
+  bool differed_ = true;
+};
 
 }  // namespace wringer::sim
 

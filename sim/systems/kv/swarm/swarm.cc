@@ -105,6 +105,8 @@ class Draft {
     s_.seed = seed_;
     s_.faults = {};
     s_.expect.survives &= base_.source.IsWritten("expect.survives");
+    s_.expect.recovers_under_load &=
+        base_.source.IsWritten("expect.recovers_under_load");
     if (s_.name.empty()) s_.name = absl::StrCat("swarm ", seed_);
     s_.tags.emplace_back(options_.feature->name);
     DrawOptions(seed_, *options_.feature, &s_);

@@ -220,6 +220,7 @@ PlannedOp OpSource::Make(std::uint32_t client, std::uint64_t ordinal,
     WR_CHECK(Has(client, ordinal));
     return MakeScripted(scripts_[client][ordinal]);
   }
+  after_load &= fair_pause_ == 0;
   RandomDraw draw(RandomKey(seed_, Purpose("workload.op"), client), ordinal);
   PlannedOp op;
   op.id = IdOf(client, ordinal);
@@ -284,6 +285,8 @@ Nanos OpSource::PauseBefore(std::uint32_t client, std::uint64_t ordinal,
     return std::max<Nanos>(0, scripts_[client][ordinal].at - elapsed);
   }
   RandomDraw draw(RandomKey(seed_, Purpose("workload.pause"), client), ordinal);
+  if (fair_pause_ > 0)
+    return draw.Between(fair_pause_ / 2, 3 * fair_pause_ / 2);
   const PaceSpec& pace = spec_.pace;
   if (pace.kind == PaceSpec::Kind::kClosed) {
     return curve_.Stretch(elapsed,

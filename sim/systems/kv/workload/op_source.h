@@ -88,6 +88,12 @@ class OpSource {
   // and Has().
   bool JoinsPrevious(std::uint32_t client, std::uint64_t ordinal) const;
 
+  // From now on, drawn operations come at this rate, from all clients together,
+  // and spare no keys (sim/harness/fair_world.h).
+  void BeginFairLoad(std::uint32_t calls_per_second) {
+    fair_pause_ = spec_.clients * kSecond / calls_per_second;
+  }
+
   // Records that a client has seen `tag` as the version of the key.
   void Saw(std::uint64_t key_number, OpId tag);
 
@@ -129,6 +135,7 @@ class OpSource {
   // The script, by client and time; empty if operations are drawn.
   std::vector<std::vector<ScriptedOp>> scripts_;
   const LoadCurve curve_;
+  Nanos fair_pause_ = 0;      // the mean, once the load is fair
   std::vector<OpId> newest_;  // by key number
   std::vector<std::vector<Nanos>> schedule_;
 };

@@ -171,7 +171,8 @@ void RespClient::ContinueLater(Nanos pause) {
 
 void RespClient::OnTimer(std::uint64_t) {
   timer_ = env::TimerId{};
-  if (!commands_.empty() && (draws_.Chance(kDisconnect) || WaitsTooLong())) {
+  if (!commands_.empty() &&
+      ((breaks_connections_ && draws_.Chance(kDisconnect)) || WaitsTooLong())) {
     Disconnect();
   }
   SendFresh();

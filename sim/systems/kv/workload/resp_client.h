@@ -53,6 +53,8 @@ class RespClient final : private gateway::Cluster,
   // Never calls the sink before it returns. REQUIRES: Start() was called, and
   // `operation` is a get, put or delete.
   void Submit(client::Operation operation);
+  // From now on, the client no longer breaks its connection at random.
+  void KeepConnections() { breaks_connections_ = false; }
   // True if all groups know the outcomes of this client's transactions.
   bool idle() const { return client_.open() == 0; }
 
@@ -119,6 +121,7 @@ class RespClient final : private gateway::Cluster,
   RandomStream draws_;
   OpId next_number_;
   env::TimerId timer_;
+  bool breaks_connections_ = true;
 
   std::vector<client::Operation> fresh_;  // submitted, not sent yet
   std::string requests_;                  // sent, not arrived yet

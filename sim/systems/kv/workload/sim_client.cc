@@ -83,9 +83,16 @@ void SimClient::Stop() {
   if (expiry_ != nullptr) expiry_->Stop();
 }
 
+void SimClient::BeginFairLoad() {
+  max_calls_.reset();
+  if (resp_ != nullptr) resp_->KeepConnections();
+  if (std::exchange(armed_, false)) env_->fibers->CancelTimer(timer_);
+  if (options_.open_loop || in_flight_ == 0) ArmNext();
+}
+
 void SimClient::ArmNext() {
   if (stopped_) return;
-  if (options_.operations && next_ordinal_ >= *options_.operations) return;
+  if (max_calls_ && next_ordinal_ >= *max_calls_) return;
   if (!source_->Has(options_.number, next_ordinal_)) return;
   const Nanos elapsed = env_->clock->Monotonic() - origin_;
   // A Redis (RESP) client may send several operations at once, which skips the
@@ -124,7 +131,7 @@ void SimClient::CallNext() {
 }
 
 bool SimClient::NextJoins() const {
-  if (options_.operations && next_ordinal_ >= *options_.operations) {
+  if (max_calls_ && next_ordinal_ >= *max_calls_) {
     return false;
   }
   return source_->Has(options_.number, next_ordinal_) &&

@@ -83,6 +83,8 @@ class SimClient final : private client::CompletionSink,
   void Ask(const query::Query& query, OpId op, client::QueryRunner::Done done);
   // Starts no new calls; calls under way return as usual.
   void Stop();
+  // Follows OpSource::BeginFairLoad, without a limit on the number of calls.
+  void BeginFairLoad();
 
   // True if no call is under way, and no further one will be made.
   bool finished() const { return in_flight_ == 0 && (stopped_ || !armed_); }
@@ -131,6 +133,7 @@ class SimClient final : private client::CompletionSink,
   client::ShardedClient client_;      // not started if there is a resp_
   std::unique_ptr<RespClient> resp_;  // for ClientPath::kResp
 
+  std::optional<std::uint64_t> max_calls_ = options_.operations;
   bool stopped_ = false;
   bool armed_ = false;  // `timer_` will make the next call
   Nanos origin_ = 0;    // start of the scenario, on this client's clock
