@@ -1,61 +1,126 @@
 #include "sim/systems/programs/health_checks.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "engine/settings/units.h"
 #include "reports/history/utf8.h"
-#include "sim/systems/programs/spec/programs_spec.h"
 #include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
 namespace {
 
-constexpr Nanos kHealthInterval = 250 * kMillisecond;
+// Small against a recovery time of seconds, yet few enough processes.
+constexpr Nanos kPollInterval = 250 * kMillisecond;
 
 }  // namespace
 
 HealthChecks::HealthChecks(const Testbed* testbed, guest::Guests* guests,
                            Later* later)
     : testbed_(*testbed), guests_(*guests), later_(*later) {
-  const Scenario& scenario = testbed_.scenario;
-  for (const NodeId node : ReplicasOf(scenario)) {
-    const std::string& command = GuestOf(scenario, node).ready.command;
-    if (!command.empty())
-      checks_[node] = {ExpandPlaceholders(scenario, node, command)};
+  for (const NodeId node : ReplicasOf(testbed_.scenario)) {
+    const ReadySpec& spec = GuestOf(testbed_.scenario, node).ready;
+    if (!spec.command.empty()) checks_[node] = {node, &spec};
   }
-  if (!checks_.empty()) later_.Call(kHealthInterval, [this] { Poll(); });
+  if (!checks_.empty()) later_.Call(kPollInterval, [this] { Poll(); });
+}
+
+bool HealthChecks::IsFirstStart() const {
+  return !testbed_.driver->started() && testbed_.driver->changes() == 0;
 }
 
 bool HealthChecks::HasPassed(const Check& check) const {
   return check.passed && check.fault_changes == testbed_.driver->changes();
 }
 
+bool HealthChecks::FollowsInterval(const Check& check) const {
+  return check.spec->interval && (IsFirstStart() || HasPassed(check));
+}
+
+void HealthChecks::SetTimer(Check* check, Nanos delay,
+                            void (HealthChecks::*fire)(Check*)) {
+  check->timer = ++last_timer_;
+  later_.Call(delay, [this, check, fire, timer = check->timer] {
+    if (check->timer == timer && guests_.Up(check->node)) (this->*fire)(check);
+  });
+}
+
 void HealthChecks::Poll() {
-  later_.Call(kHealthInterval, [this] { Poll(); });
+  later_.Call(kPollInterval, [this] { Poll(); });
   const FaultDriver& faults = *testbed_.driver;
   if (faults.started() && !faults.InForce().empty()) return;
-  const Nanos now = testbed_.world.now();
   for (auto& [node, check] : checks_) {
-    if (!guests_.Up(node) || HasPassed(check)) continue;
-    if (check.running != guest::CommandId{}) {
-      // An attempt that has met a fault may hang, and would prove nothing.
-      const bool stale = check.fault_changes != faults.changes();
-      const Nanos timeout = GuestOf(testbed_.scenario, node).ready.timeout;
-      if (!stale && now < check.started + timeout) continue;
-      guests_.KillCommand(node, check.running);
-      if (!stale) {
-        check.failure =
-            "no result within " +
-            settings::FormatQuantity(timeout, settings::Dimension::kDuration);
-      }
-    }
-    const auto id = guests_.Run(node, check.command);
-    check = {.command = check.command,
-             .running = id.value_or(guest::CommandId{}),
-             .started = now,
-             .fault_changes = faults.changes(),
-             .failure =
-                 id.ok() ? check.failure : std::string(id.status().message())};
+    if (!guests_.Up(node) || HasPassed(check) || FollowsInterval(check))
+      continue;
+    // An attempt that has met a fault may hang, and would prove nothing.
+    if (check.fault_changes != faults.changes()) KillAttempt(&check);
+    if (check.running == guest::CommandId{}) Attempt(&check);
   }
+}
+
+void HealthChecks::OnStart(NodeId node) {
+  const auto found = checks_.find(node);
+  if (found == checks_.end() || !FollowsInterval(found->second)) return;
+  Check& check = found->second;
+  check.start_period_end = testbed_.world.now() + check.spec->start_period;
+  AwaitInterval(&check);
+}
+
+void HealthChecks::AwaitInterval(Check* check) {
+  const bool starting =
+      !check->passed && testbed_.world.now() < check->start_period_end;
+  SetTimer(check,
+           starting ? check->spec->start_interval : *check->spec->interval,
+           &HealthChecks::OnInterval);
+}
+
+void HealthChecks::OnInterval(Check* check) {
+  if (FollowsInterval(*check) && testbed_.driver->InForce().empty())
+    Attempt(check);
+}
+
+void HealthChecks::Attempt(Check* check) {
+  check->passed = HasPassed(*check);
+  check->fault_changes = testbed_.driver->changes();
+  check->started = testbed_.world.now();
+  check->last_line.clear();
+  const absl::StatusOr<guest::CommandId> id = guests_.Run(
+      check->node,
+      ExpandPlaceholders(testbed_.scenario, check->node, check->spec->command));
+  if (!id.ok()) return Finish(check, std::string(id.status().message()));
+  check->running = *id;
+  SetTimer(check, check->spec->timeout, &HealthChecks::OnTimeout);
+}
+
+void HealthChecks::KillAttempt(Check* check) {
+  const guest::CommandId id = std::exchange(check->running, {});
+  if (id != guest::CommandId{} && guests_.Up(check->node))
+    guests_.KillCommand(check->node, id);
+}
+
+void HealthChecks::OnTimeout(Check* check) {
+  if (check->fault_changes != testbed_.driver->changes()) return;  // see Poll
+  KillAttempt(check);
+  Finish(check, "no result within " +
+                    settings::FormatQuantity(check->spec->timeout,
+                                             settings::Dimension::kDuration));
+}
+
+void HealthChecks::Finish(Check* check, std::string failure) {
+  check->running = {};
+  check->timer = 0;
+  check->failure = std::move(failure);
+  if (check->failure.empty()) {
+    check->passed = true;
+    check->failures = 0;
+  } else if (FollowsInterval(*check) &&
+             (check->passed || check->started >= check->start_period_end) &&
+             ++check->failures >= check->spec->retries) {
+    if (std::exchange(check->passed, false))
+      relapses_[check->node] = check->failure;
+    return;
+  }
+  if (FollowsInterval(*check)) AwaitInterval(check);
 }
 
 std::string HealthChecks::WhyUnhealthy(NodeId node) const {
@@ -67,14 +132,19 @@ std::string HealthChecks::WhyUnhealthy(NodeId node) const {
              : absl::StrCat("fails its health check (", failure, ")");
 }
 
+NodeId HealthChecks::UnhealthyAtStart() const {
+  for (const auto& [node, check] : checks_) {
+    if (IsFirstStart() && check.failures >= check.spec->retries) return node;
+  }
+  return kNoNode;
+}
+
 void HealthChecks::Reset(NodeId node) {
   const auto found = checks_.find(node);
   if (found == checks_.end()) return;
   Check& check = found->second;
-  if (guests_.Up(node) && check.running != guest::CommandId{}) {
-    guests_.KillCommand(node, check.running);
-  }
-  check = {check.command};
+  KillAttempt(&check);
+  check = {node, check.spec};
 }
 
 void HealthChecks::ResetAll() {
@@ -100,13 +170,11 @@ bool HealthChecks::TakeLine(const guest::OutputLine& line) {
 bool HealthChecks::TakeExit(const guest::CommandExit& exit) {
   Check* const check = Find(exit.command);
   if (check == nullptr) return false;
-  check->running = {};
-  check->passed = exit.code == 0;
-  check->failure = check->passed
-                       ? ""
-                       : absl::StrCat("exit code ", exit.code,
-                                      check->last_line.empty() ? "" : ": ",
-                                      check->last_line);
+  Finish(check, exit.code == 0
+                    ? ""
+                    : absl::StrCat("exit code ", exit.code,
+                                   check->last_line.empty() ? "" : ": ",
+                                   check->last_line));
   return true;
 }
 

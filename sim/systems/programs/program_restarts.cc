@@ -53,6 +53,7 @@ bool ProgramRestarts::OnExit(const guest::CommandExit& exit,
     if (program.exited != id || !IsWaiting(node, program)) return;
     program.restarted_at = testbed_.world.now();
     status_.Update(guests_.RestartMain(node));
+    on_restart_(node);
   });
   return true;
 }

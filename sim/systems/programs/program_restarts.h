@@ -8,8 +8,10 @@
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_PROGRAM_RESTARTS_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_PROGRAM_RESTARTS_H_
 
+#include <functional>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "sim/harness/black_box/black_box.h"
 #include "sim/harness/black_box/later.h"
@@ -22,12 +24,14 @@ class ProgramRestarts {
   // `status` gets the error if a process cannot be created. All arguments must
   // outlive this object.
   ProgramRestarts(const Testbed* testbed, BlackBox* run, guest::Guests* guests,
-                  Later* later, absl::Status* status)
+                  Later* later, absl::Status* status,
+                  std::function<void(NodeId)> on_restart)
       : testbed_(*testbed),
         run_(*run),
         guests_(*guests),
         later_(*later),
-        status_(*status) {}
+        status_(*status),
+        on_restart_(std::move(on_restart)) {}
 
   // Call it when a node's own program has exited by itself. Returns true if it
   // will be restarted.
@@ -65,6 +69,7 @@ class ProgramRestarts {
   guest::Guests& guests_;
   Later& later_;
   absl::Status& status_;
+  const std::function<void(NodeId)> on_restart_;
   std::map<NodeId, Program> programs_;
 };
 

@@ -114,7 +114,9 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   guest::GuestOptions OptionsForGuests() const;
   void UseCachedSetup(const guest::GuestOptions& options, SetupCache* setups,
                       guest::GuestNode* node);
-  bool StartFailed() const { return last_exit() || Aborted(); }
+  bool StartFailed() const {
+    return last_exit() || Aborted() || health_->UnhealthyAtStart() != kNoNode;
+  }
   // Runs the world until `done`, and returns it. Gives up after kStepLimit and
   // `extra_time`, or if the start has failed.
   bool AwaitStep(absl::FunctionRef<bool()> done, Nanos extra_time = 0);
@@ -137,6 +139,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   std::string WhyNotStarted(NodeId node) const;
   std::string StartGroups();
   std::string ExplainLateStart(NodeId node);
+  std::string ExplainUnhealthyStart(NodeId node);
   std::string AwaitFirstWrite();
 
   const ProgramsSpec& spec_;
@@ -262,7 +265,8 @@ absl::Status ProgramsDeployment::Create(SetupCache* setups,
   commands_.emplace(&testbed(), this, &guests(), &later_,
                     [this](NodeId node) { return IsReadyForCommands(node); });
   health_.emplace(&testbed(), &guests(), &later_);
-  restarts_.emplace(&testbed(), this, &guests(), &later_, status());
+  restarts_.emplace(&testbed(), this, &guests(), &later_, status(),
+                    [this](NodeId node) { health_->OnStart(node); });
   if (testbed().options.trace_sink) network().AddWatcher(&connections_);
   return absl::OkStatus();
 }
@@ -308,9 +312,18 @@ std::string ProgramsDeployment::ExplainLateStart(NodeId node) {
           : AdviceAboutPort(guests(), node, ready.port, "ready.port");
   return absl::StrCat(
       NodeName(node), " ", WhyNotStarted(node), " within ",
-      settings::FormatQuantity(ready.within, settings::Dimension::kDuration),
+      settings::FormatQuantity(StartLimitOf(ready),
+                               settings::Dimension::kDuration),
       " of simulated time (ready.within)\n  Last output:", output(node).Tail(),
       guests().ExplainFailedStart(node, advice));
+}
+
+std::string ProgramsDeployment::ExplainUnhealthyStart(NodeId node) {
+  return absl::StrCat(
+      NodeName(node), " is unhealthy: it ", health_->WhyUnhealthy(node), " ",
+      Counted(group(node).ready.retries, "time"),
+      " in a row (ready.retries)\n  Last output:", output(node).Tail(),
+      guests().ExplainFailedStart(node, ""));
 }
 
 std::string ProgramsDeployment::StartGroups() {
@@ -337,7 +350,8 @@ std::string ProgramsDeployment::StartGroups() {
         continue;
       }
       if (!Up(node)) Restart(node);
-      deadlines[node] = world().now() + group(node).ready.within;
+      health_->OnStart(node);
+      deadlines[node] = world().now() + StartLimitOf(group(node).ready);
     }
     const auto [next, deadline] = *std::ranges::min_element(
         deadlines, {}, [](const auto& entry) { return entry.second; });
@@ -385,6 +399,8 @@ absl::Status ProgramsDeployment::Boot() {
     problem = commands_->FirstProblem(Phase::kStart);
   }
   if (problem.empty()) problem = AwaitFirstWrite();
+  if (const NodeId node = health_->UnhealthyAtStart(); node != kNoNode)
+    problem = ExplainUnhealthyStart(node);
   if (const std::optional<Halt>& exit = last_exit()) {
     const bool succeeded =
         std::get<ProcessExit::Code>(exit->exit->status).value == 0;
@@ -741,6 +757,13 @@ absl::Status ProgramsDeployment::Report() {
   for (auto& [node, summary] : restarts_->Summaries()) {
     guest_result().remarks.emplace_back("restarts", std::move(summary));
     caveats.push_back(NodeName(node) + " exited and was restarted");
+  }
+  for (const auto& [node, failure] : health_->relapses()) {
+    const std::string note =
+        NodeName(node) + " became unhealthy without a fault";
+    caveats.push_back(note);
+    guest_result().remarks.emplace_back("health",
+                                        absl::StrCat(note, " (", failure, ")"));
   }
   for (const auto& [node, count] : stops_without_fault_) {
     caveats.push_back(NodeName(node) + " stopped listening without a fault");

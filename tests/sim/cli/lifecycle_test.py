@@ -45,6 +45,53 @@ class Starts(images_test.WithImages):
         self.assertIn("a cycle", self.run_text(2, guests("a", run=IDLE, depends_on=["b"]) + guests("b", run=IDLE, depends_on=["a"])))
 
 
+class HealthChecks(images_test.WithImages):
+    UP = "test -e /tmp/up"
+
+    def start(self, code, seconds, **ready):
+        """db can pass its check after that many seconds."""
+        return self.run_text(code, guests("db", run=f"sleep {seconds}; >/tmp/up; " + IDLE, ready={"command": self.UP} | ready) +
+                             guests("api", depends_on=["db"], run='echo "<api starts at $(date +%M:%S)>"; ' + IDLE) + CHECK, "--log", "node")
+
+    def test_an_attempt_is_killed_exactly_at_its_timeout(self):
+        for schedule in {"within": "2s"}, {"interval": "1s"}:
+            self.assertIn("no result within 100ms", self.start(2, 0, command="sleep 0.12", timeout="100ms", **schedule))
+            self.start(0, 0, command="sleep 0.05", timeout="100ms", **schedule)
+
+    def test_an_unhealthy_node_fails_the_start_and_its_dependents_do_not_start(self):
+        self.assertIn("<api starts at 00:06>", self.start(0, 5, interval="2s"))
+        said = self.start(2, 5, interval="2s", retries=2)
+        self.assertIn("db is unhealthy: it fails its health check (exit code 1) 2 times in a row", said)
+        self.assertNotIn("<api starts at 00", said)
+
+    def test_the_start_period_has_its_own_interval_and_its_failures_do_not_count(self):
+        schedule = {"interval": "70s", "retries": 1, "start_period": "5s", "start_interval": "2s"}
+        self.assertIn("<api starts at 00:06>", self.start(0, 5, **schedule))
+        self.assertIn("db is unhealthy", self.start(2, 7, **schedule))
+        self.assertIn("<api starts at 01:10>", self.start(0, 0, interval="70s"))
+
+    def test_a_pass_ends_the_start_period(self):
+        once = {"command": "! test -e /tmp/ran && >/tmp/ran", "interval": "1s", "start_period": "1min", "start_interval": "1s"}
+        self.assertIn("db is unhealthy", self.run_text(2, guests("db", run=IDLE, ready=once) + guests("slow", role="job", run="sleep 9") + CHECK))
+
+    def test_a_restart_begins_the_schedule_again(self):
+        run = "test -e /tmp/ran || { >/tmp/ran; sleep 1.5; exit 1; }; sleep 1.5; >/tmp/up; " + IDLE
+        self.run_text(0, guests("db", run=run, restart="always", ready={"command": self.UP, "interval": "1s", "retries": 2}) + CHECK)
+
+    def test_checks_go_on_during_the_load(self):
+        def run(code, then):
+            ready = {"command": "! test -e /tmp/stuck || sleep 999", "interval": "500ms", "timeout": "200ms"}
+            return self.run_text(code, guests("db", run=f"sleep 1.2; >/tmp/stuck; {then}; " + IDLE, ready=ready) + CHECK, "--set", "run.length=6s")
+        self.assertNotIn("unhealthy", run(0, "sleep 0.6; rm /tmp/stuck"))
+        self.assertIn("db became unhealthy without a fault", run(0, "sleep 3; rm /tmp/stuck"))
+        self.assertIn("liveness/not-ready", run(1, "true"))
+
+    def test_the_recovery_after_a_fault_does_not_wait_for_the_interval(self):
+        for code, check in (0, "true"), (1, "test $(wc -l < starts) = 1 || sleep 999"):
+            self.run_text(code, guests("db", run="echo >> starts; " + IDLE, ready={"command": check, "interval": "30s", "timeout": "1s"}) + CHECK +
+                          faults({"at": "200ms", "do": "crash", "node": "db", "for": "100ms"}))
+
+
 class Stops(images_test.WithImages):
     def stop(self, code, run, signal="TERM", flush="0", config=None, fault=None, **keys):
         server = f"trap 'sleep {flush}; >/data/flushed; exit 0' {signal}; while :; do sleep 0.2; done"

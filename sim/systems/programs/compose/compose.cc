@@ -554,31 +554,44 @@ class ComposeConverter {
   }
 
   void AddHealthCheck(const std::string& name, const Json& service) {
+    const Json& check = Member(service, "healthcheck");
     if (!HasHealthCheck(service)) {
+      if (!check.names.empty() && Member(check, "test").items.empty() &&
+          !Member(check, "disable").boolean) {
+        Unsupported(name,
+                    "healthcheck: the image's HEALTHCHECK is ignored; add "
+                    "`ready` with its command");
+      }
       groups_ +=
           "# ready = { port = ... }  # makes its dependents and the load "
           "wait\n";
       return;
     }
-    const Json& check = Member(service, "healthcheck");
     Words words = WordsIn(Member(check, "test"));
     CheckWords(name, "healthcheck", words);
     const bool in_shell = words.front() == "CMD-SHELL";
     words.erase(words.begin());
     for (std::string& word : words) word = in_shell ? word : ShellQuoted(word);
-    constexpr absl::Duration kDefault = absl::Seconds(30);
-    const absl::Duration timeout = DurationOr(check, "timeout", kDefault);
-    const std::int64_t retries =
-        reports::IntegerMember(check, "retries").value_or(0);
-    // By then, Docker has declared the container unhealthy.
-    const absl::Duration within =
-        DurationOr(check, "start_period", absl::ZeroDuration()) +
-        (retries > 0 ? retries : 3) *
-            (DurationOr(check, "interval", kDefault) + timeout);
-    Set("ready", absl::StrCat("{ command = ",
-                              settings::Quoted(absl::StrJoin(words, " ")),
-                              ", timeout = ", QuotedDuration(timeout),
-                              ", within = ", QuotedDuration(within), " }"));
+    std::string keys =
+        "command = " + settings::Quoted(absl::StrJoin(words, " "));
+    // Docker's defaults, where a scenario has others.
+    const std::pair<Slice, absl::Duration> durations[] = {
+        {"interval", absl::Seconds(30)},
+        {"timeout", absl::Seconds(30)},
+        {"start_period", absl::ZeroDuration()},
+        {"start_interval", absl::ZeroDuration()}};
+    for (const auto& [key, fallback] : durations) {
+      const absl::Duration value = DurationOr(check, key, fallback);
+      if (value > absl::ZeroDuration())
+        absl::StrAppend(&keys, ", ", key, " = ", QuotedDuration(value));
+    }
+    if (const std::int64_t retries =
+            reports::IntegerMember(check, "retries").value_or(0);
+        retries > 0) {
+      absl::StrAppend(&keys, ", retries = ",
+                      std::min(retries, std::int64_t{kMaxHealthRetries}));
+    }
+    Set("ready", absl::StrCat("{ ", keys, " }"));
   }
 
   const ComposeSource& source_;

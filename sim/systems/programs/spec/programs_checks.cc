@@ -95,6 +95,28 @@ void CheckStopSignals(const Scenario& scenario,
   }
 }
 
+void CheckHealthChecks(const Scenario& scenario,
+                       DiagnosticsByPath* diagnostics) {
+  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  const ReadySpec usual;
+  for (std::size_t i = 0; i < guests.size(); ++i) {
+    const ReadySpec& ready = guests[i].ready;
+    const std::string path = absl::StrCat("guests.", i, ".ready");
+    if (ready.interval && ready.command.empty()) {
+      diagnostics->Error(path, "`interval` requires a health check",
+                         "add `command`, or remove `interval`");
+    } else if (!ready.interval &&
+               (ready.retries != usual.retries ||
+                ready.start_period != usual.start_period ||
+                ready.start_interval != usual.start_interval)) {
+      diagnostics->Error(
+          path,
+          "`retries`, `start_period` and `start_interval` require `interval`",
+          "add interval = \"30s\", which is Docker's default");
+    }
+  }
+}
+
 void CheckDependencies(const Scenario& scenario,
                        DiagnosticsByPath* diagnostics) {
   const std::vector<GuestSpec>& guests = Programs(scenario).guests;
@@ -492,6 +514,7 @@ std::vector<CrossCheck> ProgramsChecks() {
           {CheckRoles, {"guests"}},
           {CheckDependencies, {"guests"}},
           {CheckStopSignals, {"guests"}},
+          {CheckHealthChecks, {"guests"}},
           {CheckImages, {"guests", "bundle"}},
           {CheckSparedKinds, {"guests"}},
           {CheckStartDate, {"start_date"}},

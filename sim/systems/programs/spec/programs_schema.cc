@@ -97,9 +97,28 @@ const Table& ReadyTable() {
        Value<DurationCodec, &S::timeout>(
            "timeout", "time limit of each attempt of the health check")
            .Between(kMillisecond, kMaxStartTime),
-       Value<DurationCodec, &S::within>(
+       Value<Maybe<DurationCodec>, &S::interval>(
+           "interval",
+           "time before each attempt of the health check, as in Docker; unset: "
+           "it is repeated only until it passes",
+           "\"30s\"")
+           .Between(kMillisecond, kMaxStartTime),
+       Value<Count32, &S::retries>(
+           "retries", "failures in a row after which the node is unhealthy")
+           .Between(1, kMaxHealthRetries),
+       Value<DurationCodec, &S::start_period>(
+           "start_period",
+           "time after the start in which failures do not count, unless the "
+           "check has already passed")
+           .Between(0, kMaxStartTime),
+       Value<DurationCodec, &S::start_interval>(
+           "start_interval", "replaces `interval` during the start period")
+           .Between(kMillisecond, kMaxStartTime),
+       Value<Maybe<DurationCodec>, &S::within>(
            "within",
-           "time that the node may take to become ready at its first start")
+           "time that the node may take to become ready at its first start; "
+           "unset: 60s, plus the time that it may take to become unhealthy",
+           "\"5min\"")
            .Between(kMillisecond, kMaxStartTime)});
   return kTable;
 }

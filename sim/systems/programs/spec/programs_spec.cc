@@ -164,10 +164,16 @@ std::vector<NodeId> NodesCalled(const Scenario& scenario, Slice name) {
 }
 
 bool HasReadyCondition(const GuestSpec& group) {
-  ReadySpec limits_only;
-  limits_only.timeout = group.ready.timeout;
-  limits_only.within = group.ready.within;
-  return group.ready != limits_only;
+  const ReadySpec& ready = group.ready;
+  return ready.port != 0 || !ready.says.empty() || !ready.command.empty();
+}
+
+Nanos StartLimitOf(const ReadySpec& ready) {
+  constexpr Nanos kDefault = 60 * kSecond;
+  if (ready.within || !ready.interval) return ready.within.value_or(kDefault);
+  // The last attempt that does not count may end after the start period.
+  return kDefault + ready.start_period + ready.start_interval + ready.timeout +
+         Nanos{ready.retries} * (*ready.interval + ready.timeout);
 }
 
 std::optional<int> ParseSignal(Slice text) {

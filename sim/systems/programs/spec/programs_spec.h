@@ -23,12 +23,21 @@ struct FileSpec {
   bool operator==(const FileSpec&) const = default;
 };
 
+// So many of the longest attempts and intervals still fit into Nanos.
+constexpr std::uint32_t kMaxHealthRetries = 10'000;
+
 struct ReadySpec {
   std::uint32_t port = 0;
   std::string says;
   std::string command;
   Nanos timeout = 10 * kSecond;  // of each attempt of `command`
-  Nanos within = 60 * kSecond;   // of the node's first start
+  // With an interval, `command` follows Docker's rules. The three values after
+  // it have Docker's defaults.
+  std::optional<Nanos> interval;
+  std::uint32_t retries = 3;
+  Nanos start_period = 0;
+  Nanos start_interval = 5 * kSecond;
+  std::optional<Nanos> within;  // see StartLimitOf
   bool operator==(const ReadySpec&) const = default;
 };
 
@@ -159,6 +168,8 @@ std::vector<NodeId> NodesCalled(const Scenario& scenario, Slice name);
 
 // True if `ready` has a port, a text or a command.
 bool HasReadyCondition(const GuestSpec& group);
+// The time that a node may take to become ready at its first start.
+Nanos StartLimitOf(const ReadySpec& ready);
 
 // Reads "SIGINT", "int", "2" or "SIGRTMIN+3". The result is the number on
 // x86-64 Linux.

@@ -107,7 +107,7 @@ TEST(Compose, AServiceWaitsOnlyForWhatItsConditionsName) {
   const ComposeScenario converted = Convert(R"(
       "db": {"image": "a", "healthcheck": {"test": ["CMD", "up"]}},
       "api": {"image": "a", "depends_on": {"db": {"condition": "service_healthy"}},
-              "healthcheck": {"test": ["CMD", "up"], "start_period": "1m30s",
+              "healthcheck": {"test": ["CMD", "up"], "start_period": "1m30s", "start_interval": "1s",
                               "interval": "2s", "timeout": "500ms", "retries": 4}},
       "web": {"image": "a", "depends_on": {"api": {"condition": "service_started"}}},
       "idle": {"image": "a", "scale": 0},
@@ -115,10 +115,15 @@ TEST(Compose, AServiceWaitsOnlyForWhatItsConditionsName) {
   const std::vector<GuestSpec> groups = GroupsOf(converted);
   ASSERT_EQ(groups.size(), 4u);
   EXPECT_EQ(groups[0].ready.timeout, 30 * kSecond);
-  EXPECT_EQ(groups[0].ready.within, 180 * kSecond);
+  EXPECT_EQ(groups[0].ready.interval, 30 * kSecond);
+  EXPECT_EQ(groups[0].ready.retries, 3u);
+  EXPECT_EQ(groups[0].ready.start_period, 0);
   EXPECT_EQ(groups[1].depends_on, Texts{"db"});
   EXPECT_EQ(groups[1].ready.timeout, 500 * kMillisecond);
-  EXPECT_EQ(groups[1].ready.within, 100 * kSecond);
+  EXPECT_EQ(groups[1].ready.interval, 2 * kSecond);
+  EXPECT_EQ(groups[1].ready.retries, 4u);
+  EXPECT_EQ(groups[1].ready.start_period, 90 * kSecond);
+  EXPECT_EQ(groups[1].ready.start_interval, kSecond);
   EXPECT_EQ(groups[2].depends_on, Texts{"db"});
   EXPECT_EQ(groups[3].depends_on, Texts{});
 }
@@ -153,6 +158,7 @@ TEST(Compose, ListsAllThatItLeavesOut) {
                         {"type": "bind", "source": "/run/docker.sock", "target": "/docker.sock"},
                         {"type": "bind", "source": "/home/me/shop", "target": "/three"}]},
       "b": {"image": "a", "networks": {"back": null}, "hostname": "bee",
+            "healthcheck": {"interval": "1s"},
             "volumes": [{"type": "volume", "source": "shared", "target": "/four"}]},
       "c": {"image": "a", "scale": 0})");
   const std::string all = absl::StrJoin(converted.unsupported, "\n");
@@ -160,7 +166,7 @@ TEST(Compose, ListsAllThatItLeavesOut) {
        {"a: cap_add", "a: a_future_key", "a: secrets", "a: ports", "a: restart",
         "a: deploy.resources", "a: networks.ipv4_address", "/sys: skipped",
         "/three: mounted read-only", "/docker.sock: skipped", "b: hostname",
-        "c: skipped", "one network"}) {
+        "b: healthcheck", "c: skipped", "one network"}) {
     EXPECT_TRUE(absl::StrContains(all, part)) << part << " in\n" << all;
     EXPECT_TRUE(absl::StrContains(converted.toml, part)) << part;
   }

@@ -94,7 +94,7 @@ TEST(Groups, EveryKeySurvivesACapsule) {
       tmpfs = ["/run"]
       mounts = ["a:b:/c"]
       restart = "on-failure"
-      ready = {command = "first\nsecond"}
+      ready = {command = "first\nsecond", interval = "2s", retries = 5}
       [[commands]]
       name = "load"
       at = "0s"
@@ -120,6 +120,10 @@ TEST(Groups, ContradictionsAreErrors) {
             "a job is ready when"},
            {"run = 'a'\n[[guests]]\nnodes = ['j']\nrole = 'job'",
             "has no program"},
+           {"run = 'a'\nready = {port = 1, interval = '1s'}",
+            "requires a health check"},
+           {"run = 'a'\nready = {command = 'a', retries = 1}",
+            "require `interval`"},
            {"run = 'a'\nrestart = 'unless-stopped'", "restart policy"},
            {"image = 'a'\nrun = 'a'\nentrypoint = []", "`run` replaces"},
            {"run = 'a'\nmounts = ['a:/b']", "requires an image"},
