@@ -8,6 +8,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <climits>
 #include <cstddef>
@@ -17,6 +18,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "sim/linux/cpu/cpu.h"
 #include "sim/linux/host/descriptor.h"
 
@@ -24,6 +26,63 @@ namespace wringer::sim::guest {
 namespace {
 
 constexpr char kHostRoot[] = "/.host";
+
+// Sorted, because the order of steps decides the inode numbers.
+StringSet NamesIn(const std::string& directory) {
+  std::error_code error;
+  StringSet names;
+  for (const auto& entry :
+       std::filesystem::directory_iterator(directory, error))
+    names.insert(entry.path().filename());
+  return names;
+}
+
+StringSet MountPointsOf(const Container& container) {
+  StringSet paths(container.tmpfs.begin(), container.tmpfs.end());
+  for (const BindMount& mount : container.mounts) paths.insert(mount.target);
+  for (const Volume& volume : container.volumes) paths.insert(volume.target);
+  return paths;
+}
+
+// The paths that must exist in `mount` itself, each as "/a/b" from its top.
+std::vector<std::string> PathsNeededIn(const BindMount& mount,
+                                       const Container& container) {
+  const StringSet mount_points = MountPointsOf(container);
+  StringSet inside = PathsToCreate(container);
+  std::erase_if(inside, [&](const std::string& path) {
+    return !path.starts_with(mount.target + "/");
+  });
+  std::vector<std::string> paths;
+  for (const std::string& path : inside) {
+    const auto hides_it = [&](const std::string& other) {
+      return mount_points.contains(other) && path.starts_with(other + "/");
+    };
+    if (std::ranges::none_of(inside, hides_it))
+      paths.push_back(path.substr(mount.target.size()));
+  }
+  return paths;
+}
+
+// The directories of `mount` that lack a name on the way to such a path. "" is
+// its top.
+StringSet DirectoriesToExtend(const BindMount& mount,
+                              const Container& container,
+                              const HostView& view) {
+  StringSet directories;
+  for (const std::string& path : PathsNeededIn(mount, container)) {
+    std::string below;
+    for (const Slice name : absl::StrSplit(path, '/', absl::SkipEmpty())) {
+      const std::string next = absl::StrCat(below, "/", name);
+      std::error_code error;
+      const auto status = std::filesystem::symlink_status(
+          view.RealPath(mount.source + next, false), error);
+      if (!std::filesystem::exists(status)) directories.insert(below);
+      if (!std::filesystem::is_directory(status)) break;
+      below = next;
+    }
+  }
+  return directories;
+}
 
 class RootPlanner {
  public:
@@ -51,8 +110,8 @@ class RootPlanner {
     struct stat status{};
     ::fstat(mount, &status);
     Add(S_ISDIR(status.st_mode) ? Kind::kFolder : Kind::kMountPoint, path);
-    steps_.push_back(
-        {read_only ? Kind::kAttachReadOnly : Kind::kAttach, path, "", mount});
+    steps_.push_back({Kind::kAttach, path, "", mount});
+    if (read_only) read_only_.push_back(path);
     folders_.clear();
   }
   // Shows a directory or file of the host, if it exists.
@@ -74,12 +133,35 @@ class RootPlanner {
         std::filesystem::read_symlink(RealPath(path, false), error);
     error ? Show(path) : Add(Kind::kLink, path, target);
   }
+  // Covers `path` with a directory in memory that shows each entry of `source`,
+  // so that mount points can be added to it.
+  void ShowByEntry(const std::string& source, const std::string& path) {
+    Mount(Kind::kTmpfs, path, "mode=755");
+    read_only_.push_back(path);
+    for (const std::string& name : NamesIn(RealPath(source))) {
+      const std::string from = absl::StrCat(source, "/", name);
+      const std::string to = absl::StrCat(path, "/", name);
+      const std::string real = RealPath(from, false);
+      if (const std::string target = LinkTarget(real); !target.empty()) {
+        Add(Kind::kLink, to, target);
+      } else if (std::error_code error;
+                 !std::filesystem::is_other(real, error)) {
+        Show(from, to);
+      }
+    }
+  }
+  // Call it once all mount points exist.
+  void ProtectReadOnlyMounts() {
+    for (const std::string& path : std::exchange(read_only_, {}))
+      steps_.push_back({Kind::kMakeReadOnly, path});
+  }
   std::vector<RootStep> Take() { return std::move(steps_); }
 
  private:
   const HostView& view_;
   std::vector<RootStep> steps_;
-  StringSet folders_;  // for which there is a step
+  StringSet folders_;                   // for which there is a step
+  std::vector<std::string> read_only_;  // mounts that are still writable
 };
 
 void PlanDevices(RootPlanner* plan) {
@@ -107,10 +189,15 @@ void PlanProc(RootPlanner* plan) {
 
 // In the order of their paths, so that one can be inside another.
 void PlanMounts(const Container& container, const std::vector<int>& volumes,
-                RootPlanner* plan) {
+                const HostView& view, RootPlanner* plan) {
   StringMap<std::function<void()>> mounts;
-  for (const BindMount& one : container.mounts)
-    mounts[one.target] = [=] { plan->Show(one.source, one.target); };
+  for (const BindMount& one : container.mounts) {
+    mounts[one.target] = [&, one] {
+      plan->Show(one.source, one.target);
+      for (const std::string& below : DirectoriesToExtend(one, container, view))
+        plan->ShowByEntry(one.source + below, one.target + below);
+    };
+  }
   for (const std::string& path : container.tmpfs)
     mounts[path] = [=] {
       plan->Mount(RootStep::Kind::kTmpfs, path, "size=4g");
@@ -127,13 +214,9 @@ void PlanMounts(const Container& container, const std::vector<int>& volumes,
 // Shows each entry of the host's /etc that `files` does not replace.
 void ShowEtcByEntry(const StringMap<std::string>& files, RootPlanner* plan) {
   std::error_code error;
-  StringSet paths;  // sorted, because the order decides the inode numbers
-  for (const auto& entry :
-       std::filesystem::directory_iterator(plan->RealPath("/etc"), error)) {
-    const std::string path = "/etc" / entry.path().filename();
-    if (!files.contains(path)) paths.insert(path);
-  }
-  for (const std::string& path : paths) {
+  for (const std::string& name : NamesIn(plan->RealPath("/etc"))) {
+    const std::string path = "/etc/" + name;
+    if (files.contains(path)) continue;
     const auto status =
         std::filesystem::symlink_status(plan->RealPath(path, false), error);
     if (std::filesystem::is_regular_file(status)) {
@@ -330,7 +413,7 @@ std::vector<RootStep> PlanContainerRoot(const Container& container, int layer,
   plan.Add(Kind::kEnterImage, "/",
            "lowerdir=/lower,upperdir=/layer/upper,workdir=/layer/work,"
            "userxattr,xino=on");
-  PlanMounts(container, volumes, &plan);
+  PlanMounts(container, volumes, view, &plan);
   // In a sticky directory, the kernel would refuse `> /dev/null`.
   plan.Mount(Kind::kTmpfs, "/dev", "mode=755");
   // /run and /tmp stay, because images prepare directories there.
@@ -349,8 +432,31 @@ std::vector<RootStep> PlanContainerRoot(const Container& container, int layer,
   if (container.working_directory != "/") {
     plan.Add(Kind::kFolder, container.working_directory);
   }
+  plan.ProtectReadOnlyMounts();
   plan.Add(Kind::kLeaveHost, kHostRoot);
   return plan.Take();
+}
+
+StringSet PathsToCreate(const Container& container) {
+  StringSet paths = MountPointsOf(container);
+  paths.insert(container.working_directory);
+  return paths;
+}
+
+StringSet HostPathsAroundMountPoints(const Container& container,
+                                     const HostView& view) {
+  StringSet paths;
+  for (const BindMount& mount : container.mounts) {
+    for (const std::string& path : PathsNeededIn(mount, container))
+      paths.insert(mount.source + path);
+    for (const std::string& below :
+         DirectoriesToExtend(mount, container, view)) {
+      for (const std::string& name :
+           NamesIn(view.RealPath(mount.source + below)))
+        paths.insert(absl::StrCat(mount.source, below, "/", name));
+    }
+  }
+  return paths;
 }
 
 bool CarryOut(const RootStep& step, const char* label) {
@@ -372,9 +478,8 @@ bool CarryOut(const RootStep& step, const char* label) {
     case RootStep::Kind::kProcfs:
       return ::mount(label, path, "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
                      "subset=pid") == 0;
-    case RootStep::Kind::kAttachReadOnly:
-      return MakeReadOnly(step.mount, "", AT_EMPTY_PATH) &&
-             AttachMount(step.mount, path);
+    case RootStep::Kind::kMakeReadOnly:
+      return MakeReadOnly(AT_FDCWD, path, 0);
     case RootStep::Kind::kAttach:
       return AttachMount(step.mount, path);
     case RootStep::Kind::kEnterImage:

@@ -35,13 +35,13 @@ struct RootStep {
     kTmpfs,  // with the options `from`
     kBind,   // `from`, read-only
     kProcfs,
-    kAttach,          // `mount`
-    kAttachReadOnly,  // likewise
-    kEnterImage,      // an overlay with the options `from` becomes the root
-    kReplacement,     // like kFile, but `path` may exist
-    kProgram,         // like kReplacement, but executable
-    kMountPoint,      // an empty file, unless `path` exists
-    kLeaveHost,       // like kSeal, but our root stays writable
+    kAttach,        // `mount`
+    kMakeReadOnly,  // the mount at `path`
+    kEnterImage,    // an overlay with the options `from` becomes the root
+    kReplacement,   // like kFile, but `path` may exist
+    kProgram,       // like kReplacement, but executable
+    kMountPoint,    // an empty file, unless `path` exists
+    kLeaveHost,     // like kSeal, but our root stays writable
     kSeal,  // unmounts the host's root at `path`, and makes ours read-only
   };
   Kind kind = Kind::kFolder;
@@ -68,6 +68,13 @@ std::vector<RootStep> PlanContainerRoot(const Container& container, int layer,
                                         const std::vector<int>& volumes,
                                         const StringMap<std::string>& files,
                                         const HostView& view);
+
+// The mount points and the working directory. They are created if they are
+// missing, also inside read-only mounts.
+StringSet PathsToCreate(const Container& container);
+// The guest paths whose existence on the host decides how that is done.
+StringSet HostPathsAroundMountPoints(const Container& container,
+                                     const HostView& view);
 
 // Async-signal-safe. Returns false and sets errno on failure. REQUIRES: the
 // caller has its own mount namespace. `label` is the source that the host sees

@@ -47,8 +47,7 @@ constexpr char kOverlayRemedy[] =
     "a local disk (WRINGER_CACHE)";
 constexpr char kContainerRemedy[] =
     "Check `volumes`, `mounts` and `workdir`: each must have the same type in "
-    "the image or not exist there, and cannot be created inside a read-only "
-    "mount";
+    "the image or not exist there";
 constexpr char kKernelRemedy[] =
     "Guests need Linux 5.12 or later, with seccomp";
 

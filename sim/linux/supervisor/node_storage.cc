@@ -6,6 +6,7 @@
 
 #include "engine/base/status_macros.h"
 #include "sim/linux/disk/volumes.h"
+#include "sim/linux/host/root_plan.h"
 #include "sim/linux/tracer/host_io.h"
 
 namespace wringer::sim::guest {
@@ -70,11 +71,8 @@ void RootLayer::Save(Kernel& kernel) {
 }
 
 bool CreatesNamesInVolumes(const Container& container) {
-  std::vector<std::string> paths = container.tmpfs;
-  // Wringer mounts its own files in /etc.
-  paths.insert(paths.end(), {container.working_directory, "/etc/hosts"});
-  for (const BindMount& mount : container.mounts) paths.push_back(mount.target);
-  for (const Volume& volume : container.volumes) paths.push_back(volume.target);
+  StringSet paths = PathsToCreate(container);
+  paths.insert("/etc/hosts");  // Wringer mounts its own files in /etc
   return std::ranges::any_of(container.volumes, [&](const Volume& volume) {
     return std::ranges::any_of(paths, [&](const std::string& path) {
       return path.starts_with(volume.target + "/");

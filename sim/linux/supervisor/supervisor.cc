@@ -325,6 +325,8 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
       for (const Volume& volume : node.container->volumes) {
         if (!volume.host_path.empty()) use.shown.insert(volume.host_path);
       }
+      use.looked_up.merge(
+          HostPathsAroundMountPoints(*node.container, use.view));
       if (container_filter_.empty()) {
         run_.container_calls = MakeContainerCallTable();
         container_filter_ = run_.container_calls.MakeFilter(options_.audit);
@@ -332,9 +334,9 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
     } else {
       use.shows_system = true;
       // PlanRoot depends on which of these the host has.
-      use.looked_up = {"/etc/group",      "/etc/hostname",      "/etc/hosts",
-                       "/etc/machine-id", "/etc/nsswitch.conf", "/etc/passwd",
-                       "/etc/resolv.conf"};
+      use.looked_up.insert({"/etc/group", "/etc/hostname", "/etc/hosts",
+                            "/etc/machine-id", "/etc/nsswitch.conf",
+                            "/etc/passwd", "/etc/resolv.conf"});
       use.looked_up.insert(std::begin(kSystemDirectories),
                            std::end(kSystemDirectories));
     }

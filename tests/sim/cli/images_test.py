@@ -155,6 +155,20 @@ echo "<$(id -un) $(stat -c %U /data)>"; setpriv --reuid=0 id || echo "<stays app
         self.assertIn("from a directory from a file from a directory", said)
         self.assertIn("Read-only file system", said)
 
+    def test_missing_mount_points_are_created_in_read_only_mounts(self):
+        os.makedirs(self.path("app/src"))
+        self.write("app/src/main", "main\n")
+        os.symlink("src/main", self.path("app/link"))
+        run = ('echo new > /code/node_modules/new; >/code/src/a/b/new; touch /code/no /code/src/no /code/src/main || echo "<read-only>"; '
+               'echo "<"$PWD $(cat /code/link /code/node_modules/* /code/src/conf) $(ls /code /code/src)">"; ' + IDLE)
+        keys = {"image": self.image(files={"code/node_modules/lib": "lib\n"}), "tmpfs": ["/code/src/a/b"], "workdir": "/code/work", "run": run}
+        conf = self.write("conf", "conf\n") + ":/code/src/conf"
+        for mounts, volumes in (["app:/code"], ["/code/node_modules"]), ([], ["./app:/code:ro", "modules:/code/node_modules"]):
+            said = self.output(guests("db", mounts=mounts + [conf], volumes=volumes, **keys))
+            self.assertIn("<read-only>", said)
+            self.assertIn("</code/work main lib new conf /code: link node_modules src work /code/src: a conf main>", said)
+        self.assertEqual(sorted(os.listdir(self.path("app"))), ["link", "src"])
+
     def test_a_directory_is_an_image(self):
         with tarfile.open(fileobj=io.BytesIO(self.base)) as tar:
             tar.extractall(self.path("root"))
@@ -287,6 +301,13 @@ class Elsewhere(WithImages):
         self.assertIn("matches its capsule", self.call(1, "replay", "b.tar.zst", "-v", "--reruns", "0"))
         pathlib.Path(self.path("cut")).write_bytes(pathlib.Path(self.path("b.tar.zst")).read_bytes()[:50_000])
         self.assertIn("truncated", self.call(2, "replay", "cut"))
+
+    def test_a_bundle_has_the_same_mount_points(self):
+        os.makedirs(self.path("app/present"))
+        self.write("app/unread", "")
+        self.run_text(1, guests("db", image=self.image(), mounts=["app:/a", "app:/b"], volumes=["/a/present", "/b/absent"],
+                                run="echo WRINGER always false it holds: $(stat -c %d /a; ls /b); " + IDLE), keep=True)
+        self.assertIn("Verified", self.call(0, "bundle", self.latest(), "-o", "b.tar.zst"))
 
     def test_only_findings_of_programs_are_bundled(self):
         self.assertIn("can be bundled", self.call(2, "bundle", self.tiny))
