@@ -108,12 +108,18 @@ bool IsOnDisk(const Volume& volume, const DurableImage& image) {
 
 }  // namespace
 
+bool IsNested(const Volume& volume, const std::vector<Volume>& volumes) {
+  return std::ranges::any_of(volumes, [&](const Volume& other) {
+    return volume.on_disk.starts_with(other.on_disk + "/");
+  });
+}
+
 absl::Status FillVolumes(const std::vector<Volume>& volumes, SimDisk* disk,
                          HostUse* use) {
   DurableImage image = disk->VisibleImage();
   StringMap<const Volume*> missing;
   for (const Volume& volume : volumes) {
-    if (IsOnDisk(volume, image)) continue;
+    if (IsNested(volume, volumes) || IsOnDisk(volume, image)) continue;
     const Volume*& chosen = missing[volume.on_disk];
     if (chosen == nullptr || !HasSourceFiles(*chosen)) chosen = &volume;
   }

@@ -11,10 +11,14 @@
 
 namespace wringer::sim::guest {
 
-// Copies the source of each volume that `disk` lacks, durably and in no
-// simulated time. Of several entries for one volume, the first with files
-// counts. Adds what it reads of the host to `use`. Fails if a file is
-// unreadable, or if the disk is too small. REQUIRES: the disk is not mounted.
+// True if `volume` is a part of another one on its disk.
+bool IsNested(const Volume& volume, const std::vector<Volume>& volumes);
+
+// Copies the source of each volume that `disk` lacks and that is not nested,
+// durably and in no simulated time. Of several entries for one volume, the
+// first with files counts. Adds what it reads of the host to `use`. Fails if a
+// file is unreadable, or if the disk is too small. REQUIRES: the disk is not
+// mounted.
 absl::Status FillVolumes(const std::vector<Volume>& volumes, SimDisk* disk,
                          HostUse* use);
 

@@ -70,7 +70,7 @@ struct BindMount {
 // A directory or file of the node's disk in a container.
 struct Volume {
   std::string target{};
-  std::string on_disk{};  // "/NAME"; empty if it is the whole disk
+  std::string on_disk{};  // "/NAME" or "/NAME/PATH"; "": the whole disk
   // The real path of its first contents. Empty or missing: an empty directory.
   std::string source{};
   std::string host_path{};  // the guest path of `source`, if that is the host's

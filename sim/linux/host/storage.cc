@@ -1,9 +1,11 @@
 #include "sim/linux/host/storage.h"
 
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
@@ -11,6 +13,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
 #include "sim/linux/host/root_plan.h"
 #include "sim/linux/tracer/host_io.h"
@@ -77,16 +80,29 @@ std::string Storage::path() const {
   return OwnDescriptorPath(top_.get()) + "/.";
 }
 
-absl::StatusOr<Descriptor> Storage::Mount(const std::string& name) const {
+absl::StatusOr<Descriptor> Storage::Mount(const std::string& below) const {
+  const std::vector<std::string> names =
+      absl::StrSplit(below, '/', absl::SkipEmpty());
   Descriptor mount;
   WR_RETURN_IF_ERROR(RunInChild(0, [&] {
     if (::setns(user_namespace_.get(), CLONE_NEWUSER) != 0 ||
         ::setns(mount_namespace_.get(), CLONE_NEWNS) != 0) {
       return false;
     }
-    mount = Descriptor(::syscall(
-        SYS_open_tree, top_.get(), name.c_str(),
-        kCloneTree | O_CLOEXEC | AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW));
+    ::umask(022);
+    const open_how how{O_PATH | O_CLOEXEC, 0,
+                       RESOLVE_NO_SYMLINKS | RESOLVE_BENEATH};
+    Descriptor file;
+    int at = top_.get();
+    for (const std::string& name : names) {
+      ::mkdirat(at, name.c_str(), 0755);  // it usually exists
+      file = Descriptor(
+          ::syscall(SYS_openat2, at, name.c_str(), &how, sizeof how));
+      if (!file.valid()) return false;
+      at = file.get();
+    }
+    mount = Descriptor(::syscall(SYS_open_tree, at, "",
+                                 kCloneTree | O_CLOEXEC | AT_EMPTY_PATH));
     return mount.valid();
   }));
   return mount;

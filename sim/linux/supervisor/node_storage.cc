@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/linux/disk/volumes.h"
 #include "sim/linux/host/root_plan.h"
@@ -30,12 +31,12 @@ absl::StatusOr<std::shared_ptr<DataFolder>> DiskUsers::MountIn(
 
 absl::StatusOr<std::shared_ptr<DataFolder>> DiskUsers::MountVolumes(
     const GuestNode& node, HostUse* use, std::vector<Descriptor>* volumes) {
+  std::vector<Volume> all;
+  for (const GuestNode* user : nodes_)
+    std::ranges::copy(user->container->volumes, std::back_inserter(all));
   std::shared_ptr<DataFolder> data = data_.lock();
   if (data == nullptr) {
     RepeatSetupsIfEmpty(node.disk);
-    std::vector<Volume> all;
-    for (const GuestNode* user : nodes_)
-      std::ranges::copy(user->container->volumes, std::back_inserter(all));
     WR_RETURN_IF_ERROR(FillVolumes(all, node.disk, use));
     WR_ASSIGN_OR_RETURN(volumes_, Storage::Create(MountLabel(node.host_name)));
     WR_ASSIGN_OR_RETURN(data, DataFolder::Mount(volumes_->path(), node.disk,
@@ -43,11 +44,19 @@ absl::StatusOr<std::shared_ptr<DataFolder>> DiskUsers::MountVolumes(
     data_ = data;
   }
   for (const Volume& volume : node.container->volumes) {
-    WR_ASSIGN_OR_RETURN(
-        Descriptor mount,
-        volumes_->Mount(volume.on_disk.empty() ? ""
-                                               : volume.on_disk.substr(1)));
-    volumes->push_back(std::move(mount));
+    absl::StatusOr<Descriptor> mount = volumes_->Mount(volume.on_disk);
+    const bool nested = IsNested(volume, all);
+    if (!mount.ok() && nested) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the volume at ", volume.target, " of ", node.host_name, ": ",
+          mount.status().message(), kAdvicePrefix,
+          "no container may replace its source by a symbolic link"));
+    }
+    WR_RETURN_IF_ERROR(mount.status());
+    volumes->push_back(*std::move(mount));
+    if (!nested) continue;
+    data->UseFrom(node.runtime);
+    data->Rescan();  // its directory may be new
   }
   return data;
 }

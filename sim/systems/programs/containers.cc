@@ -100,11 +100,50 @@ absl::Status AddVolumes(const Scenario& scenario, NodeId node,
   return absl::OkStatus();
 }
 
+// True if the host has `inner` in the tree at `outer`. A link may leave it.
+bool IsInTree(const guest::HostView& view, std::string inner, Slice outer) {
+  if (!guest::IsAtOrUnder(inner, outer)) return false;
+  for (; inner != outer; inner.resize(inner.rfind('/'))) {
+    std::error_code error;
+    if (std::filesystem::is_symlink(view.RealPath(inner, false), error))
+      return false;
+  }
+  return true;
+}
+
+// Sets `on_disk` of each volume from the host to the outermost host path that
+// contains it.
+void JoinNestedSources(const guest::HostView& view,
+                       std::vector<guest::GuestNode>* nodes) {
+  std::vector<guest::Volume*> volumes;
+  StringSet paths;  // a directory comes before its contents
+  for (guest::GuestNode& node : *nodes) {
+    if (!node.container) continue;
+    for (guest::Volume& volume : node.container->volumes) {
+      if (volume.host_path.empty()) continue;
+      volumes.push_back(&volume);
+      paths.insert(volume.host_path);
+    }
+  }
+  for (guest::Volume* volume : volumes) {
+    volume->on_disk =
+        *std::ranges::find_if(paths, [&](const std::string& outer) {
+          return IsInTree(view, volume->host_path, outer);
+        });
+  }
+}
+
 // Names the volumes of one disk. A single directory is the whole disk.
 void NameVolumes(const std::vector<guest::Volume*>& volumes) {
   StringMap<std::string> by_source;
   StringSet names;
+  std::vector<guest::Volume*> outermost;
+  std::vector<guest::Volume*> nested;
   for (guest::Volume* volume : volumes) {
+    const bool is_nested = volume->host_path.size() > volume->on_disk.size();
+    (is_nested ? nested : outermost).push_back(volume);
+  }
+  for (guest::Volume* volume : outermost) {
     const std::string source = volume->on_disk;
     if (!source.empty() && by_source.contains(source)) {
       volume->on_disk = by_source[source];
@@ -123,8 +162,14 @@ void NameVolumes(const std::vector<guest::Volume*>& volumes) {
     std::error_code error;
     return std::filesystem::is_regular_file(volume->source, error);
   };
-  if (names.size() != 1 || std::ranges::any_of(volumes, is_file)) return;
-  for (guest::Volume* volume : volumes) volume->on_disk = "";
+  if (names.size() == 1 && std::ranges::none_of(outermost, is_file)) {
+    for (guest::Volume* volume : outermost) volume->on_disk = "";
+    by_source.begin()->second = "";
+  }
+  for (guest::Volume* volume : nested) {
+    volume->on_disk = by_source[volume->on_disk] +
+                      volume->host_path.substr(volume->on_disk.size());
+  }
 }
 
 absl::StatusOr<std::vector<guest::BindMount>> MountsOf(
@@ -309,6 +354,7 @@ absl::Status UseImage(const Scenario& scenario, const image::Image& image,
 
 absl::StatusOr<std::map<NodeId, NodeId>> ArrangeDisks(
     const Scenario& scenario, std::vector<guest::GuestNode>* nodes) {
+  JoinNestedSources(HostViewOf(scenario), nodes);
   std::vector<std::size_t> owners(nodes->size());  // indexes in `nodes`
   StringMap<std::size_t> first_users;
   for (std::size_t i = 0; i < nodes->size(); ++i) {

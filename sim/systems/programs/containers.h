@@ -35,9 +35,9 @@ std::vector<std::string> HostPathsOf(const Scenario& scenario);
 absl::Status UseImage(const Scenario& scenario, const image::Image& image,
                       guest::GuestNode* node);
 
-// Gives containers that share a volume, directly or through others, the disk of
-// the first one, and decides where each volume is on its disk. Returns that
-// first node for each of the others. Call it after UseImage.
+// Gives containers that share a volume or a part of one, directly or through
+// others, the disk of the first one, and decides where each volume is on its
+// disk. Returns that first node for each of the others. Call it after UseImage.
 absl::StatusOr<std::map<NodeId, NodeId>> ArrangeDisks(
     const Scenario& scenario, std::vector<guest::GuestNode>* nodes);
 

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/names.h"
@@ -57,13 +56,26 @@ void DisableSomeCommands(std::uint64_t seed, Scenario* s) {
   }
 }
 
-bool ShareVolume(const GuestSpec& a, const GuestSpec& b) {
-  return absl::c_any_of(a.volumes, [&](const std::string& own) {
-    const std::string source = ParseVolume(own)->source;
-    return !source.empty() && !absl::StrContains(source, "{node}") &&
-           absl::c_any_of(b.volumes, [&](const std::string& other) {
-             return ParseVolume(other)->source == source;
-           });
+// The names and host paths of the volumes of a group's nodes.
+StringSet VolumeSources(const Scenario& s, const GuestSpec& group) {
+  StringSet sources;
+  for (const std::string& text : group.volumes) {
+    const VolumeSpec volume = *ParseVolume(text);
+    if (volume.source.empty()) continue;
+    for (const std::string& name : group.nodes) {
+      const std::string source =
+          ExpandPlaceholders(s, NodeNamed(s, name), volume.source);
+      sources.insert(volume.is_host_path() ? GuestPathOf(s, source) : source);
+    }
+  }
+  return sources;
+}
+
+bool Overlap(const StringSet& sources, const StringSet& others) {
+  return absl::c_any_of(sources, [&](const std::string& a) {
+    return absl::c_any_of(others, [&](const std::string& b) {
+      return guest::IsAtOrUnder(a, b) || guest::IsAtOrUnder(b, a);
+    });
   });
 }
 
@@ -76,8 +88,11 @@ std::vector<const GuestSpec*> HitWith(const Scenario& s, const GuestSpec& row,
       breaks == FaultClass::kPowerLoss || breaks == FaultClass::kDamage ||
       kind == FaultKind::kIoHang || kind == FaultKind::kSlowDisk;
   for (std::size_t i = 0; hits_disk && i < hit.size(); ++i) {
+    const StringSet own = VolumeSources(s, *hit[i]);
+    if (own.empty()) continue;
     for (const GuestSpec& other : Programs(s).guests) {
-      if (!absl::c_linear_search(hit, &other) && ShareVolume(*hit[i], other))
+      if (!absl::c_linear_search(hit, &other) &&
+          Overlap(own, VolumeSources(s, other)))
         hit.push_back(&other);
     }
   }

@@ -108,6 +108,29 @@ echo kept > new; mv new synced; echo also > /log/synced; sync; echo changed > /e
             said = self.run_text(0, text + faults({"at": "500ms", "do": kind, "node": "b", "for": "100ms"}), "--log", "node")
             self.assertEqual(sorted(re.search("<(job.*?)>", said)[1].split()), starts)
 
+    def test_nested_bind_mounts_share_their_files(self):
+        os.makedirs(self.path("data/sub"))
+        self.write("data/sub/log", "host\n")
+        self.write("data/conf", "conf\n")
+        inner = guests("inner", image=self.image(), volumes=["./data/sub:/in", "./data/new/deep:/deep", "./data/conf:/etc/conf"],
+                       run="echo inner | cat - /etc/conf >> /in/log; echo deep > /deep/file; sync; echo up; " + IDLE, ready={"log": "up"})
+        power = faults({"at": "500ms", "do": "power-loss", "node": "inner", "for": "100ms"})
+        for more in [], ["/other"]:
+            outer = guests("outer", image=self.image(), volumes=["./data:/d"] + more, depends_on=["inner"], run=IDLE)
+            text = inner + outer + command('echo "<"$(cat /d/sub/log /d/new/deep/file)">"', node="outer")
+            self.assertIn("<host inner conf inner conf deep>", self.run_text(0, text + power, "--log", "node"))
+        self.assertEqual(sorted(os.listdir(self.path("data"))), ["conf", "sub"])
+
+    def test_a_nested_source_is_never_a_way_to_the_host(self):
+        os.makedirs(self.path("data/a/b"))
+        image = self.image(base=tar_of(programs("ln", *TOOLS)))
+
+        def run(code, change):
+            return self.output(guests("outer", image=image, role="job", volumes=["./data:/d"], run=f"rm -r /d/a; {change}") +
+                               guests("inner", image=image, volumes=["./data/a/b:/in"], depends_on=["outer"], run=">/in/new && " + IDLE), code)
+        run(0, "true")
+        self.assertIn("symbolic link", run(2, "ln -s / /d/a"))
+
     def test_a_disk_fault_waives_the_exits_of_all_nodes_on_that_disk(self):
         image = self.image()
         writer = "while echo more > /v/$((i+=1)); do sleep 0.1; done; exit 1"

@@ -279,8 +279,8 @@ class Recreate(images_test.WithImages):
     def test_an_excluded_fault_does_not_reach_a_node_through_its_disk(self):
         def container(name, *volumes, **keys):
             return guests(name, image=self.image(), run=IDLE, volumes=list(volumes), **keys)
-        text = (container("a", "x:/x", exclude_faults=["power-loss"]) + container("b", "x:/x", "y:/y") + container("c", "y:/y") +
-                container("apart", "z:/z") + command("true", node="a"))
+        text = (container("a", "x:/x", exclude_faults=["power-loss"]) + container("b", "x:/x", "y:/y") + container("c", "y:/y", "./d:/d") +
+                container("nested", "./d/{node}:/d") + container("apart", "z:/z") + command("true", node="a"))
         hit = {str(fault["node"]) for fault in self.generated(text) if fault["do"] == "power-loss"}
         self.assertEqual(hit - {"same"}, {"apart"})
 

@@ -137,6 +137,7 @@ class ComposeConverter {
         services_(Member(project, "services")) {}
 
   absl::StatusOr<ComposeScenario> Convert() {
+    FindWrittenSources();
     for (const std::string& name : services_.names)
       WR_RETURN_IF_ERROR(Visit(name));
     for (const std::string& name : source_.all_services) {
@@ -390,10 +391,18 @@ class ComposeConverter {
     if (!lines.empty()) Set("environment", absl::StrCat("[\n", lines, "]"));
   }
 
+  struct Bind {
+    std::string source;
+    std::string target;
+    bool read_only = false;
+  };
+
   struct Storage {
     Words volumes;
     Words mounts;
     Words tmpfs;
+    StringSet targets;        // of all three
+    std::vector<Bind> shown;  // `mounts`, as Compose has them
   };
 
   // Relative to the scenario's directory, if it is inside that.
@@ -403,10 +412,73 @@ class ComposeConverter {
     return Unescaped(path);
   }
 
-  void AddMount(const std::string& source, const std::string& target,
-                Storage* storage) {
-    storage->mounts.push_back(absl::StrCat(source, ":", target));
-    result_.mount_sources.insert(source);
+  bool ContainsProject(Slice source) const {
+    return source == "/" || guest::IsAtOrUnder(source_.directory, source);
+  }
+
+  // Finds the host paths that become writable volumes.
+  void FindWrittenSources() {
+    for (const Json& service : services_.items) {
+      for (const Json& volume : Member(service, "volumes").items) {
+        const Slice source = TextMember(volume, "source");
+        if (TextMember(volume, "type") == "bind" &&
+            !Member(volume, "read_only").boolean &&
+            CanBeMountPoint(TextMember(volume, "target")) &&
+            !ContainsProject(source) && !absl::EndsWith(source, ".sock")) {
+          written_.emplace(source);
+        }
+      }
+    }
+  }
+
+  void AddCopy(const Bind& bind, Storage* storage) {
+    const std::string path = SourcePath(bind.source);
+    storage->volumes.push_back(absl::StrCat(path.starts_with('/') ? "" : "./",
+                                            path, ":", bind.target,
+                                            bind.read_only ? ":ro" : ""));
+    storage->targets.insert(bind.target);
+    result_.volume_sources.insert(path);
+  }
+
+  // What any service can write must be on a disk. The rest stays on the host.
+  void AddBind(Slice where, const Bind& bind, Storage* storage) {
+    if (absl::EndsWith(bind.source, ".sock")) {
+      return Unsupported(
+          where, "skipped, because guests cannot use sockets of the host");
+    }
+    const std::string path = SourcePath(bind.source);
+    if (absl::c_any_of(written_, [&](const std::string& written) {
+          return guest::IsAtOrUnder(bind.source, written);
+        })) {
+      return AddCopy(bind, storage);
+    }
+    storage->mounts.push_back(absl::StrCat(path, ":", bind.target));
+    storage->targets.insert(bind.target);
+    storage->shown.push_back(bind);
+    result_.mount_sources.insert(path);
+    if (bind.read_only) return;
+    Unsupported(where,
+                "mounted read-only, because it has the results of each run. "
+                "List the subdirectories that the service writes in "
+                "`volumes`");
+  }
+
+  // Covers the parts of `mounts` that any service writes with their volumes,
+  // unless another mount hides them.
+  void ShareWrittenParts(Storage* storage) {
+    for (const Bind& outer : storage->shown) {
+      for (const std::string& written : written_) {
+        if (!written.starts_with(outer.source + "/")) continue;
+        const std::string target =
+            outer.target + Unescaped(written.substr(outer.source.size()));
+        const auto hides_it = [&](const std::string& other) {
+          return other.starts_with(outer.target + "/") &&
+                 guest::IsAtOrUnder(target, other);
+        };
+        if (absl::c_none_of(storage->targets, hides_it))
+          AddCopy({written, target, outer.read_only}, storage);
+      }
+    }
   }
 
   void AddVolume(const std::string& name, const Json& volume,
@@ -416,7 +488,6 @@ class ComposeConverter {
     const std::string target = Unescaped(TextMember(volume, "target"));
     const std::string where = absl::StrCat(name, ": the volume at ", target);
     const bool read_only = Member(volume, "read_only").boolean;
-    if (type == "bind") NoteNestedSources(where, source, read_only);
     if (!target.starts_with('/') || !CanBeMountPoint(target)) {
       if (target != "/dev/shm")
         Unsupported(where, "skipped, because nothing can be mounted there");
@@ -426,59 +497,14 @@ class ComposeConverter {
       storage->volumes.push_back(absl::StrCat(PlainName(source),
                                               source.empty() ? "" : ":", target,
                                               read_only ? ":ro" : ""));
+      storage->targets.insert(target);
       for (const std::string& key : Member(volume, "volume").names)
         Unsupported(where, key + ": not supported");
-    } else if (type != "bind") {
-      Unsupported(where, absl::StrCat("skipped, because its type is ", type));
-    } else if (absl::EndsWith(source, ".sock")) {
-      Unsupported(where,
-                  "skipped, because guests cannot use sockets of the host");
-    } else if (source == "/" || guest::IsAtOrUnder(source_.directory, source)) {
-      AddMount(SourcePath(source), target, storage);
-      if (read_only) return;
-      Unsupported(where,
-                  "mounted read-only, because it has the results of each run. "
-                  "List the subdirectories that the service writes in "
-                  "`volumes`, and create them");
-    } else if (read_only && !IsWrittenByAnyService(source)) {
-      AddMount(SourcePath(source), target, storage);
+    } else if (type == "bind") {
+      AddBind(where, {std::string(source), target, read_only}, storage);
     } else {
-      const std::string path = SourcePath(source);
-      storage->volumes.push_back(absl::StrCat(path.starts_with('/') ? "" : "./",
-                                              path, ":", target,
-                                              read_only ? ":ro" : ""));
-      result_.volume_sources.insert(path);
+      Unsupported(where, absl::StrCat("skipped, because its type is ", type));
     }
-  }
-
-  // Only equal sources are shared.
-  void NoteNestedSources(Slice where, Slice source, bool read_only) {
-    StringSet parents;
-    for (const Json& service : services_.items) {
-      for (const Json& volume : Member(service, "volumes").items) {
-        const Slice other = TextMember(volume, "source");
-        if (absl::StartsWith(source, absl::StrCat(other, "/")) &&
-            !other.empty() &&
-            !(read_only && Member(volume, "read_only").boolean)) {
-          parents.insert(SourcePath(other));
-        }
-      }
-    }
-    for (const std::string& parent : parents) {
-      Unsupported(where,
-                  absl::StrCat("writes are not shared with the mount of \"",
-                               parent, "\", which contains it"));
-    }
-  }
-
-  bool IsWrittenByAnyService(Slice source) const {
-    return absl::c_any_of(services_.items, [&](const Json& service) {
-      return absl::c_any_of(Member(service, "volumes").items,
-                            [&](const Json& volume) {
-                              return TextMember(volume, "source") == source &&
-                                     !Member(volume, "read_only").boolean;
-                            });
-    });
   }
 
   // `kind` is "secrets" or "configs", and `directory` their default place.
@@ -494,7 +520,8 @@ class ComposeConverter {
       const Slice file =
           TextMember(Member(Member(project_, kind), key), "file");
       if (!file.empty()) {
-        AddMount(SourcePath(file), target, storage);
+        AddBind(absl::StrCat(name, ": ", kind, ": ", key),
+                {std::string(file), target, /*read_only=*/true}, storage);
         continue;
       }
       Unsupported(
@@ -517,6 +544,8 @@ class ComposeConverter {
       const std::string target = entry.substr(0, entry.find(':'));
       if (CanBeMountPoint(target)) storage.tmpfs.push_back(target);
     }
+    storage.targets.insert(storage.tmpfs.begin(), storage.tmpfs.end());
+    ShareWrittenParts(&storage);
     SetList("volumes", storage.volumes);
     SetList("mounts", storage.mounts);
     SetList("tmpfs", storage.tmpfs);
@@ -603,6 +632,7 @@ class ComposeConverter {
   StringSet done_;
   StringMap<StringSet> awaited_;  // see AwaitedBy
   StringSet networks_;
+  StringSet written_;  // see FindWrittenSources
 };
 
 }  // namespace

@@ -184,8 +184,8 @@ const Table& GuestTable() {
        Value<StringListCodec, &S::volumes>(
            "volumes",
            "[SOURCE:]TARGET[:ro] on the node's disk, in addition to the "
-           "image's; SOURCE is a name, or a ./PATH to copy; equal sources are "
-           "shared",
+           "image's; SOURCE is a name, or a ./PATH to copy; equal or nested "
+           "sources are shared",
            "[\"data:/var/lib/redis\"]"),
        Value<StringListCodec, &S::tmpfs>(
            "tmpfs", "directories that are empty at each start", "[\"/run\"]"),

@@ -175,13 +175,30 @@ TEST(Compose, ListsAllThatItLeavesOut) {
   EXPECT_EQ(a.mounts, Texts{".:/three"});
 }
 
-TEST(Compose, SaysThatNestedBindMountsAreNotShared) {
-  EXPECT_EQ(Convert(R"(
-      "a": {"image": "a", "volumes": [{"type": "bind", "source": "/srv/d", "target": "/d"}]},
-      "b": {"image": "a", "volumes": [{"type": "bind", "source": "/srv/d/out", "target": "/in"}]})")
-                .unsupported,
-            (Texts{"b: the volume at /in: writes are not shared with the mount "
-                   "of \"/srv/d\", which contains it"}));
+TEST(Compose, EveryMountOfAWrittenPathIsAVolume) {
+  const ComposeScenario converted = Convert(R"(
+      "writer": {"image": "a", "volumes": [{"type": "bind", "source": "/srv/d", "target": "/d"}]},
+      "inner": {"image": "a", "volumes": [
+          {"type": "bind", "source": "/srv/d/out", "target": "/in", "read_only": true},
+          {"type": "bind", "source": "/srv/data", "target": "/apart", "read_only": true}]},
+      "outer": {"image": "a", "volumes": [
+          {"type": "bind", "source": "/srv", "target": "/all", "read_only": true},
+          {"type": "bind", "source": "/srv", "target": "/hidden", "read_only": true},
+          {"type": "volume", "target": "/hidden/d"}]})");
+  EXPECT_EQ(converted.unsupported, Texts{});
+  const std::vector<GuestSpec> groups = GroupsOf(converted);
+  EXPECT_EQ(groups.at(1).volumes, Texts{"/srv/d/out:/in:ro"});
+  EXPECT_EQ(groups.at(1).mounts, Texts{"/srv/data:/apart"});
+  EXPECT_EQ(groups.at(2).volumes, (Texts{"/hidden/d", "/srv/d:/all/d:ro"}));
+  EXPECT_EQ(groups.at(2).mounts, (Texts{"/srv:/all", "/srv:/hidden"}));
+}
+
+TEST(Compose, TheWrittenPartsOfTheProjectAreShared) {
+  const std::vector<GuestSpec> groups = GroupsOf(Convert(R"(
+      "web": {"image": "a", "volumes": [{"type": "bind", "source": "/home/me/shop", "target": "/code"}]},
+      "db": {"image": "a", "volumes": [{"type": "bind", "source": "/home/me/shop/out", "target": "/out"}]})"));
+  EXPECT_EQ(groups.at(0).mounts, Texts{".:/code"});
+  EXPECT_EQ(groups.at(0).volumes, Texts{"./out:/code/out"});
 }
 
 TEST(Compose, OnlyValuesFromTheEnvironmentMayBeSecrets) {
