@@ -11,6 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/posix/subprocess.h"
 #include "sim/cli/services.h"
+#include "sim/cli/services/host_paths.h"
 #include "sim/cli/start/start_date.h"
 #include "sim/cli/terminal.h"
 #include "sim/scenario/file/read_file.h"
@@ -82,8 +83,8 @@ std::vector<std::string> EnvironmentValues() {
 std::vector<std::string> NeededEdits(const sim::ComposeScenario& scenario,
                                      const std::string& output) {
   std::vector<std::string> edits;
-  for (const auto& found :
-       sim::ParseScenario(scenario.toml, output).diagnostics) {
+  const sim::ParseResult parsed = sim::ParseScenario(scenario.toml, output);
+  for (const auto& found : parsed.diagnostics) {
     edits.push_back(absl::StrCat(found.message, ": ", found.help));
   }
   std::error_code error;
@@ -95,11 +96,10 @@ std::vector<std::string> NeededEdits(const sim::ComposeScenario& scenario,
         path +
         " is not a file or directory: create it, or remove it from `mounts`");
   }
-  for (const std::string& path : scenario.volume_sources) {
-    if (!std::filesystem::is_other(path, error)) continue;
-    edits.push_back(path +
-                    " is not a file or directory: remove it from `volumes`");
-  }
+  if (!parsed.scenario) return edits;
+  for (std::string& problem : ProblemsOfCopying(scenario.volume_sources,
+                                                parsed.scenario->disk.capacity))
+    edits.push_back(std::move(problem));
   return edits;
 }
 
@@ -149,7 +149,8 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
                         .directory = std::filesystem::current_path(error),
                         .all_services = files->all_services,
                         .start_date = NewStartDate(),
-                        .environment = EnvironmentValues()})
+                        .environment = EnvironmentValues(),
+                        .kind_of = KindOfHostPath})
                  : files.status();
   if (!scenario.ok()) {
     return PrintError(absl::StrCat("cannot use \"", options.from,

@@ -10,9 +10,11 @@ import os
 import pathlib
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import tarfile
+import tomllib
 import unittest
 from unittest import mock
 
@@ -370,6 +372,34 @@ class FromCompose(WithImages):
         mount = {"type": "bind", "source": self.path("absent"), "target": "/a", "read_only": True}
         self.write("config.json", json.dumps({"services": {"db": {"image": "db", "volumes": [mount]}}}))
         self.assertIn("absent is not a file or directory: create it", self.call(0, "init", "--from", "config.json"))
+
+    def init_with_binds(self, *sources, read_only=False):
+        binds = [{"type": "bind", "source": source, "target": f"/m{i}", "read_only": read_only} for i, source in enumerate(sources)]
+        self.write("config.json", json.dumps({"services": {"db": {"image": "db", "volumes": binds}}}))
+        os.makedirs(self.path("project"), exist_ok=True)
+        said = self.call(0, "init", "--from", "../config.json", cwd=self.path("project"))
+        group, = tomllib.loads(pathlib.Path(self.path("project/first.toml")).read_text(encoding="utf-8"))["guests"]
+        os.remove(self.path("project/first.toml"))
+        return said, group.get("volumes", []) + group.get("mounts", [])
+
+    def test_special_files_of_the_host_are_not_imported(self):
+        for directory in "run", "project/data":
+            os.makedirs(self.path(directory))
+            with socket.socket(socket.AF_UNIX) as server:
+                server.bind(self.path(directory + "/daemon"))
+        os.symlink("/proc", self.path("link"))
+        special = ["/", "/proc", "/proc/cpuinfo", "/dev", "/dev/null", self.path("link"), self.path("run"), self.path("run/daemon")]
+        for read_only, kept in (False, "./data:/m0"), (True, "data:/m0"):
+            said, imported = self.init_with_binds(self.path("project/data"), *special, read_only=read_only)
+            self.assertEqual(imported, [kept])
+            for source in special:
+                self.assertIn(f"skipped, because {source} shows the kernel, devices or sockets of the host", said)
+
+    def test_init_says_which_sources_cannot_be_copied(self):
+        self.assertIn("does not exist here", self.init_with_binds(self.path("absent.sock"))[0])
+        self.assertNotIn("does not exist", self.init_with_binds(self.path("project/new"))[0])
+        os.truncate(self.write("project/large", ""), 2 << 30)
+        self.assertIn("with large, the volumes are larger than a disk", self.init_with_binds(self.path("project/large"))[0])
 
     def test_bad_input_writes_nothing(self):
         self.write("empty.json", "{}")

@@ -424,7 +424,8 @@ class ComposeConverter {
         if (TextMember(volume, "type") == "bind" &&
             !Member(volume, "read_only").boolean &&
             CanBeMountPoint(TextMember(volume, "target")) &&
-            !ContainsProject(source) && !absl::EndsWith(source, ".sock")) {
+            !ContainsProject(source) &&
+            source_.kind_of(Unescaped(source)) != HostPathKind::kSpecial) {
           written_.emplace(source);
         }
       }
@@ -442,14 +443,25 @@ class ComposeConverter {
 
   // What any service can write must be on a disk. The rest stays on the host.
   void AddBind(Slice where, const Bind& bind, Storage* storage) {
-    if (absl::EndsWith(bind.source, ".sock")) {
-      return Unsupported(
-          where, "skipped, because guests cannot use sockets of the host");
-    }
     const std::string path = SourcePath(bind.source);
+    const HostPathKind kind = source_.kind_of(Unescaped(bind.source));
+    if (kind == HostPathKind::kSpecial) {
+      return Unsupported(
+          where, absl::StrCat("skipped, because ", path,
+                              " shows the kernel, devices or sockets of the "
+                              "host. Remove the service if it needs them"));
+    }
     if (absl::c_any_of(written_, [&](const std::string& written) {
           return guest::IsAtOrUnder(bind.source, written);
         })) {
+      if (kind == HostPathKind::kMissing && path.starts_with('/')) {
+        Unsupported(
+            where,
+            absl::StrCat(
+                path,
+                " does not exist here, and starts as an empty directory. "
+                "Remove it from `volumes` if it is a socket or a device"));
+      }
       return AddCopy(bind, storage);
     }
     storage->mounts.push_back(absl::StrCat(path, ":", bind.target));

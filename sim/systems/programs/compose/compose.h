@@ -4,6 +4,8 @@
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_COMPOSE_COMPOSE_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_COMPOSE_COMPOSE_H_
 
+#include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -11,6 +13,12 @@
 #include "engine/base/slice.h"
 
 namespace wringer::sim {
+
+enum class HostPathKind : std::uint8_t {
+  kOrdinary,
+  kMissing,
+  kSpecial,  // it shows the kernel, devices or sockets of the host
+};
 
 struct ComposeSource {
   Slice json{};
@@ -23,6 +31,9 @@ struct ComposeSource {
   std::string start_date{};  // "2031-05-17"; empty: the default
   // The values of the environment variables with which Compose has run.
   std::vector<std::string> environment{};
+  // Inspects the source of a bind mount.
+  std::function<HostPathKind(const std::string&)> kind_of =
+      [](const std::string&) { return HostPathKind::kOrdinary; };
 };
 
 struct ComposeScenario {

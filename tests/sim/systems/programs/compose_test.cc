@@ -155,7 +155,6 @@ TEST(Compose, ListsAllThatItLeavesOut) {
             "healthcheck": {"test": ["CMD-SHELL", "a || b"], "retries": 3},
             "volumes": [{"type": "volume", "source": "shared", "target": "/one"},
                         {"type": "bind", "source": "/sys", "target": "/sys"},
-                        {"type": "bind", "source": "/run/docker.sock", "target": "/docker.sock"},
                         {"type": "bind", "source": "/home/me/shop", "target": "/three"}]},
       "b": {"image": "a", "networks": {"back": null}, "hostname": "bee",
             "healthcheck": {"interval": "1s"},
@@ -165,8 +164,8 @@ TEST(Compose, ListsAllThatItLeavesOut) {
   for (const Slice part :
        {"a: cap_add", "a: a_future_key", "a: secrets", "a: ports", "a: restart",
         "a: deploy.resources", "a: networks.ipv4_address", "/sys: skipped",
-        "/three: mounted read-only", "/docker.sock: skipped", "b: hostname",
-        "b: healthcheck", "c: skipped", "one network"}) {
+        "/three: mounted read-only", "b: hostname", "b: healthcheck",
+        "c: skipped", "one network"}) {
     EXPECT_TRUE(absl::StrContains(all, part)) << part << " in\n" << all;
     EXPECT_TRUE(absl::StrContains(converted.toml, part)) << part;
   }
