@@ -15,6 +15,7 @@ wringer_library(
 wringer_library(
   sim_programs
   SOURCES
+    certificate_dates.cc
     clients/built_in_stores.cc
     clients/client_program.cc
     connection_log.cc
@@ -31,7 +32,7 @@ wringer_library(
     spec/programs_spec.cc
     start_advice.cc
   DEPS sim_drivers sim_image sim_guest_deployment sim_guest_client sim_scenario_format
-  PRIVATE_DEPS absl::strings absl::time)
+  PRIVATE_DEPS absl::strings absl::time OpenSSL::Crypto)
 target_link_options(sim_programs INTERFACE
                     LINKER:--undefined=wringer_programs_system)
 

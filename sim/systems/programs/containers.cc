@@ -274,11 +274,23 @@ std::string ImageReference(const Scenario& scenario, const GuestSpec& group) {
 // The guest paths of what any node sees of the host.
 std::vector<std::string> ShownPaths(const Scenario& scenario) {
   const ProgramsSpec& spec = Programs(scenario);
-  std::vector<std::string> paths;
+  StringSet paths = NamedHostPaths(scenario);
   bool shows_system = spec.client && spec.client->protocol == "command";
+  for (const GuestSpec& group : spec.guests)
+    shows_system |= group.image.empty();
+  for (const char* path : guest::kSystemDirectories) {
+    if (shows_system) paths.emplace(path);
+  }
+  return {paths.begin(), paths.end()};
+}
+
+}  // namespace
+
+StringSet NamedHostPaths(const Scenario& scenario) {
+  const ProgramsSpec& spec = Programs(scenario);
+  std::vector<std::string> paths;
   if (spec.client) paths = spec.client->folders;
   for (const GuestSpec& group : spec.guests) {
-    shows_system |= group.image.empty();
     paths.insert(paths.end(), group.folders.begin(), group.folders.end());
     std::vector<std::string> sources;
     for (const std::string& mount : group.mounts)
@@ -295,13 +307,8 @@ std::vector<std::string> ShownPaths(const Scenario& scenario) {
     }
   }
   for (std::string& path : paths) path = GuestPathOf(scenario, path);
-  for (const char* path : guest::kSystemDirectories) {
-    if (shows_system) paths.emplace_back(path);
-  }
-  return paths;
+  return {paths.begin(), paths.end()};
 }
-
-}  // namespace
 
 std::vector<std::string> HostPathsOf(const Scenario& scenario) {
   const ProgramsSpec& spec = Programs(scenario);

@@ -27,6 +27,10 @@ class ImageStore {
   StringMap<image::Image> images_;
 };
 
+// The guest paths of all `folders`, and of the host's part of `mounts` and
+// `volumes`.
+StringSet NamedHostPaths(const Scenario& scenario);
+
 // See RunsOnHost::ExposedPaths. The files of a bundle are not the host's.
 std::vector<std::string> HostPathsOf(const Scenario& scenario);
 

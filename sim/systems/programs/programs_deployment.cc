@@ -19,6 +19,7 @@
 #include "sim/linux/deployment/guest_deployment.h"
 #include "sim/linux/python_client.h"
 #include "sim/scenario/names.h"
+#include "sim/systems/programs/certificate_dates.h"
 #include "sim/systems/programs/clients/built_in_stores.h"
 #include "sim/systems/programs/clients/client_program.h"
 #include "sim/systems/programs/connection_log.h"
@@ -109,7 +110,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
     return spec_.client && spec_.client->protocol == "command";
   }
   Nanos wall_offset() const {
-    return *ParseStartDate(spec_.start_date) - kWallEpoch;
+    return *ParseStartDate(StartDateOf(scenario())) - kWallEpoch;
   }
   guest::GuestOptions OptionsForGuests() const;
   void UseCachedSetup(const guest::GuestOptions& options, SetupCache* setups,
@@ -607,7 +608,7 @@ void ProgramsDeployment::OnOperation(const guest::OutputLine& line,
 void ProgramsDeployment::OnLogLine(const guest::OutputLine& line) {
   const NodeId node = line.command.node;
   if (date_advice_.empty())
-    date_advice_ = AdviceAboutDate(line.text, spec_.start_date);
+    date_advice_ = AdviceAboutDate(line.text, StartDateOf(scenario()));
   if (IsClient(node)) return;
   commands_->OnLine(line);
   if (const auto json = FindLoggedOperation(line.text))
@@ -790,6 +791,7 @@ void ProgramsDeployment::ShutDown() {
 absl::StatusOr<std::unique_ptr<Deployment>> DeployPrograms(Testbed* testbed,
                                                            SetupCache* setups,
                                                            ImageStore* images) {
+  WR_RETURN_IF_ERROR(CheckCertificateDates(testbed->scenario));
   auto deployment = std::make_unique<ProgramsDeployment>(testbed);
   WR_RETURN_IF_ERROR(deployment->Create(setups, images));
   return deployment;

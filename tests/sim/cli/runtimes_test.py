@@ -179,14 +179,31 @@ Previous read at 0x00c000012128 by main goroutine:
 
 
 class StartDate(WithScenarios):
-    def test_a_certificate_made_today_is_valid_on_the_date_that_init_writes(self):
+    VERIFY = "openssl verify -CAfile {here}/certs/cert.pem {here}/certs/cert.pem"
+
+    def make_certificate(self):
         os.mkdir(self.path("certs"))
         subprocess.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=app -keyout key.pem -out cert.pem".split(),
                        cwd=self.path("certs"), capture_output=True, check=True)
-        verify = "openssl verify -CAfile {here}/certs/cert.pem {here}/certs/cert.pem"
+        return pathlib.Path(self.path("certs/cert.pem")).read_text(encoding="utf-8")
+
+    def test_a_new_certificate_needs_a_start_date(self):
+        pem = self.make_certificate()
+        self.assertIn("the certificate /files/ca.pem becomes valid", self.run_text(2, guests("app", run=IDLE) + file("ca.pem", "text\n" + pem) + CHECK))
+        for keys in {"image": "absent", "mounts": ["certs/cert.pem:/c"]}, {"image": "absent", "volumes": ["./certs:/c"]}, {"folders": ["{here}"]}:
+            said = self.run_text(2, guests("app", run=IDLE, **keys) + CHECK)
+            self.assertIn("certs/cert.pem becomes valid", said)
+        remedy = re.search('write (start_date = ".*?")', said)[1]
+        self.run_text(0, remedy + "\n" + guests("app", folders=["{here}/certs"], run=IDLE) + command(self.VERIFY, node="app"))
+        self.run_text(0, guests("app", run=IDLE) + file("cut.pem", pem[:100]) + CHECK)
+
+    def test_a_certificate_made_today_is_valid_on_the_date_that_init_writes(self):
+        self.make_certificate()
+        verify = self.VERIFY
         text = guests("app", folders=["{here}/certs"], run=IDLE)
-        self.assertIn("Set `start_date`", self.run_text(1, text + command(verify, node="app")))
-        self.assertIn("Set `start_date`", self.run_text(2, text + command(verify, node="app", at="start")))
+        old = 'start_date = "2024-01-01"\n'
+        self.assertIn("Set `start_date`", self.run_text(1, old + text + command(verify, node="app")))
+        self.assertIn("Set `start_date`", self.run_text(2, old + text + command(verify, node="app", at="start")))
         self.write("config.json", json.dumps({"services": {"app": {"image": "app"}}}))
         for source in ["programs"], ["--from", "config.json"]:
             self.call(0, "init", *source, "-o", "new.toml")

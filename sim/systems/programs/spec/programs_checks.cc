@@ -78,7 +78,7 @@ void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 }
 
 void CheckStartDate(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
-  if (ParseStartDate(Programs(scenario).start_date)) return;
+  if (ParseStartDate(StartDateOf(scenario))) return;
   diagnostics->Error("start_date", "invalid date",
                      "write \"YYYY-MM-DD\", with a year from 1971 to 2090");
 }

@@ -360,8 +360,9 @@ const Table& ProgramsTable() {
             "also affect files written during the first start"));
     fields.insert(
         place("run"),
-        Value<TextCodec, kOwn, kAs<S>, &S::start_date>(
-            "start_date", "the clocks start at midnight UTC on this day",
+        Value<Maybe<TextCodec>, kOwn, kAs<S>, &S::start_date>(
+            "start_date",
+            "the clocks start at midnight UTC on this day; unset: 2024-01-01",
             "\"2031-05-17\""));
     fields.insert(
         place("workload"),

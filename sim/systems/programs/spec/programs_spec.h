@@ -136,7 +136,7 @@ struct BundleSpec {
 
 struct ProgramsSpec {
   std::string variant;
-  std::string start_date = "2024-01-01";  // see ParseStartDate
+  std::optional<std::string> start_date;  // see StartDateOf
   bool sync_before_load = true;
   std::vector<OptionSpec> options;
   std::vector<FileSpec> files;
@@ -149,6 +149,12 @@ struct ProgramsSpec {
 
 inline const ProgramsSpec& Programs(const Scenario& scenario) {
   return scenario.own.As<ProgramsSpec>();
+}
+
+inline constexpr char kDefaultStartDate[] = "2024-01-01";
+// For ParseStartDate.
+inline std::string StartDateOf(const Scenario& scenario) {
+  return Programs(scenario).start_date.value_or(kDefaultStartDate);
 }
 
 // In a command, this stands for the directory of its JUnit files.
