@@ -14,6 +14,9 @@ import unittest
 import cpp_outline
 import lint_util
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts/lib"))
+from required_tools import needs  # noqa: E402
+
 HEADER = """// What it is.
 #ifndef WR_ENGINE_BASE_A_H_
 #define WR_ENGINE_BASE_A_H_
@@ -536,7 +539,7 @@ class Violations(LintTest):
         self.assertIn("no list of violations found", output)
 
 
-@unittest.skipUnless(shutil.which("clang-format-19"), "no clang-format-19")
+@needs("clang-format-19", "clang-format-19")
 class Format(LintTest):
     def test_another_format_is_found(self):
         self.expect_clean("format")
@@ -555,7 +558,7 @@ class FormatWithoutTool(LintTest):
         self.assertEqual(code, 1)
 
 
-@unittest.skipUnless(shutil.which("g++") and shutil.which("ar"), "no g++")
+@needs("g++", "g++")
 class Symbols(LintTest):
     def archive(self, source):
         folder = self.tree.root

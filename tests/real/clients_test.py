@@ -21,6 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
 from real_cluster import Node  # noqa: E402
+from required_tools import all_required  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 CLIENTS = pathlib.Path(__file__).resolve().parent / "clients"
@@ -29,7 +30,7 @@ CLIENTS = pathlib.Path(__file__).resolve().parent / "clients"
 def needs(*packages):
     """Skips a test if one of these Debian packages is missing, except in .ci/run."""
     missing = [name for name in packages if not os.path.exists("/usr/share/doc/" + name)]
-    return unittest.skipIf(missing and not os.environ.get("WRINGER_REQUIRE_ALL_TOOLS"),
+    return unittest.skipIf(missing and not all_required(),
                            "needs Debian packages: apt-get install " + " ".join(missing))
 
 
@@ -72,13 +73,13 @@ class ClientsTest(unittest.TestCase):
     def test_rails(self):
         self.run_client("/usr/bin/ruby", CLIENTS / "rails_cache.rb")
 
-    @unittest.skipUnless(os.environ.get("WRINGER_REQUIRE_ALL_TOOLS") or
+    @unittest.skipUnless(all_required() or
                          os.path.exists("/usr/share/doc/ruby-redis-rack"),
                          "needs the package ruby-redis-rack, which only Debian 12 has")
     def test_rack(self):
         self.run_client("/usr/bin/ruby", CLIENTS / "rack_sessions.rb")
 
-    @unittest.skipUnless(os.environ.get("WRINGER_REQUIRE_ALL_TOOLS"),
+    @unittest.skipUnless(all_required(),
                          "npm would have to download ioredis: set WRINGER_REQUIRE_ALL_TOOLS=1")
     def test_ioredis_and_express(self):
         for name in ("package.json", "package-lock.json"):

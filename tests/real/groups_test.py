@@ -21,6 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
 from real_cluster import Client, Node, free_ports, wait_for  # noqa: E402
+from required_tools import needs  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 
@@ -184,7 +185,7 @@ class GroupsTest(unittest.TestCase):
             finally:
                 done.set()
 
-    @unittest.skipUnless(shutil.which("redis-cli"), "needs redis-cli: apt-get install redis-tools")
+    @needs("redis-cli", "redis-tools")
     def test_a_transaction_survives_kill_as_a_whole(self):
         for value in map(str, range(8)):
             transfer = subprocess.Popen(

@@ -15,6 +15,7 @@ import time
 import unittest
 
 from deploy_test import WRINGER, RealTest
+from required_tools import needs  # deploy_test has extended sys.path
 
 
 class HostsTest(RealTest):
@@ -196,7 +197,7 @@ class RemoteTest(HostsTest):
 SSHD = shutil.which("sshd", path=os.environ["PATH"] + ":/usr/sbin")
 
 
-@unittest.skipUnless(SSHD, "there is no sshd: apt-get install openssh-server")
+@needs(SSHD or "sshd", "openssh-server")
 class SshTest(HostsTest):
     """A real sshd on this machine, with keys of its own."""
 

@@ -8,7 +8,6 @@ Everything is on 127.0.0.1 and in a temporary directory.
 import contextlib
 import pathlib
 import re
-import shutil
 import signal
 import socket
 import ssl
@@ -23,12 +22,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
 from real_cluster import free_ports, wait_for  # noqa: E402
+from required_tools import needs  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
 
 
-@unittest.skipUnless(shutil.which("redis-cli"), "needs redis-cli: apt-get install redis-tools")
+@needs("redis-cli", "redis-tools")
 class TlsTest(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()

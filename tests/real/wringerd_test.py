@@ -21,6 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
 from real_cluster import Client, Node, wait_for  # noqa: E402
+from required_tools import needs  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 SANITIZED = b"__asan_init" in pathlib.Path(WRINGERD).read_bytes()
@@ -373,7 +374,7 @@ class WringerdTest(unittest.TestCase):
         self.assertEqual(node.cli("GET", "k"), "a b\nc")
         self.assertEqual(node.cli("HGET", "h", "f"), "1")
 
-    @unittest.skipUnless(shutil.which("redis-benchmark"), "needs redis-benchmark: apt-get install redis-tools")
+    @needs("redis-benchmark", "redis-tools")
     def test_redis_benchmark_and_monitoring_work(self):
         done = subprocess.run(
             ["redis-benchmark", "-p", self.node.port, "-n", "1600", "-c", "20",

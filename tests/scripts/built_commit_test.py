@@ -5,11 +5,13 @@ another one is checked out.
 """
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts/lib"))
+from required_tools import needs  # noqa: E402
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(sys.argv.pop(1))
@@ -25,7 +27,7 @@ def run(*words, cwd):
                           text=True).stdout.strip()
 
 
-@unittest.skipUnless(shutil.which("git"), "needs git: apt-get install git")
+@needs("git", "git")
 class BuiltCommit(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()

@@ -5,7 +5,6 @@
 scripts/checks/course-test does the whole grading.
 """
 import re
-import shutil
 import subprocess
 import sys
 import unittest
@@ -116,9 +115,8 @@ class Course(test_util.InScratch):
         report = next(self.reports(mistake, program))
         self.assertRegex(report, "received `AE_res`.*Rule: a leader counts replicas only for entries of its own term")
 
+    @test_util.needs("chromium", "chromium")
     def test_the_diagram_can_be_filtered(self):
-        if not shutil.which("chromium"):
-            self.skipTest("SKIPPED: the filter needs a browser; install chromium")
         html = self.html_of(COURSE / "solutions" / "raft.py")
         page = self.write("filtered.html", USE_FILTER.join(html.rsplit("</body>", 1)))
         done = subprocess.run(["chromium", "--headless", "--no-sandbox", f"--user-data-dir={self.path('profile')}",

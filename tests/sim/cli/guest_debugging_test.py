@@ -5,7 +5,6 @@
 import glob
 import os
 import re
-import shutil
 import struct
 import subprocess
 import sys
@@ -99,7 +98,7 @@ class Crashes(Programs):
         self.assertIn(b"crash::Sleeper", self.read(nodes + "n2.guest_debuggee.*.stacks"))
         self.assertEqual(self.read(nodes + "n2.guest_debuggee.*.core")[:4], b"\x7fELF")
 
-    @unittest.skipUnless(shutil.which("gdb"), "needs gdb: apt-get install gdb")
+    @test_util.needs("gdb", "gdb")
     def test_gdb_opens_the_crashed_process(self):
         self.finding()
         output = self.call(0, "replay", self.latest(), "--gdb", typed="print (long) answer\nthread apply all bt\n")
@@ -111,14 +110,14 @@ class Crashes(Programs):
         self.finding()
         self.assertIn("I am n2", self.call(0, "replay", self.latest(), "--shell", typed="echo I am $(cat name)\n"))
 
-    @unittest.skipUnless(shutil.which("gdb"), "needs gdb: apt-get install gdb")
+    @test_util.needs("gdb", "gdb")
     def test_gdb_finds_a_program_that_exists_only_on_the_node(self):
         scenario = self.scenario("cp DEBUGGEE built; sleep 0.1; exec ./built crash")
         output = self.call(0, "replay", scenario, "--seed", "1", "--gdb", "--node", "n2", typed="bt\n")
         self.assertIn("n2: built died of SIGSEGV", output)
         self.assertRegex(output, r"#1 .*crash::HandleRequest")
 
-    @unittest.skipUnless(shutil.which("gdb"), "needs gdb: apt-get install gdb")
+    @test_util.needs("gdb", "gdb")
     def test_gdb_opens_the_server_that_exited_and_not_its_wrapper(self):
         run = "grep -q x /dev/null; sleep 0.3; python3 -c 'import json; exit(3)'; sleep 0.4; ls missing; exit 1"
         self.call(1, "run", self.scenario(run), "--reruns", "0")
@@ -205,7 +204,7 @@ class Traces(Programs):
         pcap = self.read(self.path("pcap"))
         self.assertEqual(struct.unpack(">I16xII", pcap[:28]), (0xa1b23c4d, 101, 1704067200))
 
-    @unittest.skipUnless(shutil.which("tshark"), "needs tshark: apt-get install tshark")
+    @test_util.needs("tshark", "tshark")
     def test_tshark_decodes_the_packets(self):
         self.capture("--pcap", self.path("pcap"))
         checks = [f"-o{protocol}.check_checksum:TRUE" for protocol in ["ip", "tcp", "udp"]]
@@ -277,7 +276,7 @@ class Functions(Programs):
         self.assertRegex(kind["summary"], r'n\d, thread 2 "guest_debuggee", function work::Compute .*work::RetryForever')
 
 
-@unittest.skipUnless(shutil.which("go"), "needs Go: apt-get install golang-go")
+@test_util.needs("go", "golang-go")
 class StrippedGo(Programs):
     @classmethod
     def setUpClass(cls):

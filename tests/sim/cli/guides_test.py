@@ -22,8 +22,9 @@ top = None  # of the unpacked archive
 
 def setUpModule():
     global top
-    if not all(map(shutil.which, ("dpkg-query", "patchelf", "git"))):
-        raise unittest.SkipTest("the archive of a release needs Debian packages: apt-get install patchelf git")
+    for program, package in ("dpkg-query", "dpkg"), ("patchelf", "patchelf"), ("git", "git"):
+        if not shutil.which(program):
+            test_util.missing(program + " for the archive of a release", package)
     top = samples.unpack_archive()
     WithArchive.bin = top / "bin"
 

@@ -130,7 +130,7 @@ int main(int argc, char** argv) {
         program = self.path("program")
         if not shutil.which("cc") or subprocess.run(["cc", "-g", "-pthread", "-fsanitize=" + sanitizer, self.write("program.c", self.PROGRAM), "-o", program],
                                                     capture_output=True, check=False).returncode != 0:
-            self.skipTest(f"cc -fsanitize={sanitizer} does not work; install gcc")
+            test_util.missing(f"cc -fsanitize={sanitizer}", "gcc")
 
         def run(code, argument, **keys):
             return self.run_text(code, guests("app", folders=["{here}"], run="exec {here}/program " + argument, restart="always", **keys) +

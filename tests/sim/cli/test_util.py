@@ -3,12 +3,17 @@ import glob
 import html
 import json
 import os
+import pathlib
 import re
 import subprocess
+import sys
 import tempfile
 import tomllib
 import unittest
 import urllib.parse
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "scripts/lib"))
+from required_tools import missing, needs  # noqa: E402,F401
 
 WRINGER = ""
 SOURCE = ""

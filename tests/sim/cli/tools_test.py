@@ -5,7 +5,6 @@ Usage: tools_test.py PATH_OF_WRINGER SOURCE_DIR
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
 import unittest
@@ -124,8 +123,8 @@ class Passwords(InScratch):
             self.assertEqual(file.read().count("SESAME"), 2)
 
 
-@unittest.skipUnless(shutil.which("gdb") and os.uname().machine == "x86_64",
-                     "needs x86-64 and gdb: apt-get install gdb")
+@unittest.skipUnless(os.uname().machine == "x86_64", "needs x86-64")
+@test_util.needs("gdb", "gdb")
 class Debugger(InScratch):
     def test_fibers_of_one_node_and_kept_places(self):
         done = subprocess.run(

@@ -9,7 +9,6 @@ Usage: workflow_test.py PATH_OF_WRINGER SOURCE_DIR
 import os
 import re
 import shlex
-import shutil
 import subprocess
 import sys
 import unittest
@@ -78,7 +77,7 @@ class Reader(unittest.TestCase):
         try:
             import yaml
         except ImportError:
-            self.skipTest("needs PyYAML: apt-get install python3-yaml")
+            test_util.missing("PyYAML", "python3-yaml")
         self.assertEqual(workflow(), yaml.load(read(PATH), yaml.BaseLoader))
 
 
@@ -156,7 +155,7 @@ class Asks(unittest.TestCase):
                     self.assertIn(word, table[code])
 
 
-@unittest.skipUnless(shutil.which("git"), "needs git: apt-get install git")
+@test_util.needs("git", "git")
 class Steps(InScratch):
     """Runs the shell commands of the steps in a temporary checkout."""
 
