@@ -197,9 +197,11 @@ struct WorkloadSpec {
   std::optional<std::uint32_t> pinned_clients;
   KeysSpec keys;
   SizeRange values{16, 128};  // bytes
-  // The shared workload pads its values to at most this many bytes. Unset: the
-  // swarm's choice, or no padding.
+  // The shared workload pads its values to at most this many bytes, and that of
+  // our database pads a few. Unset: the swarm's choice, or no padding.
   std::optional<std::uint64_t> max_value_size;
+  // Keys and values are also empty, binary or as long as the system allows.
+  bool edge_cases = false;
   bool records = false;  // puts write records of fields, not strings
   // Records have a field `color`. At this time a client creates an index on it;
   // 0: never. If not 0, half of the scans filter by color, even before the

@@ -249,81 +249,108 @@ const Table& RunTable() {
   return kTable;
 }
 
-const Table& WorkloadTable() {
+namespace {
+
+// The keys of [workload] that say what the clients read and write.
+std::vector<Field> OperationFields() {
   using S = WorkloadSpec;
-  static const Table kTable = Section<S>(
-      "The client workload.",
-      {Value<Count32, &S::clients>("clients",
-                                   "number of clients, named c1 to cN")
-           .Between(1, 10'000),
-       SubTable<&S::keys>("keys", KeysTable),
-       Value<SizeRangeCodec, &S::values>("values", "size of the values written",
-                                         "\"16B..4KiB\"")
-           .Between(8, kLargestValue),
-       Value<FlagCodec, &S::records>(
-           "records",
-           "write records with the fields color, id, n and text instead of "
-           "strings; not supported by the quorum model"),
-       SubTable<&S::mix>("mix", MixTable),
-       Value<DurationCodec, &S::index_at>(
-           "index_at",
-           "time at which a client creates an index on color, which scans by "
-           "color then use; 0s creates no index"),
-       Value<Count32, &S::accounts>("accounts",
-                                    "number of accounts for transfers")
-           .Between(2, 1'000),
-       Value<FlagCodec, &S::fencing>(
-           "fencing",
-           "use fencing tokens, so that a locked resource rejects writes from "
-           "previous lock holders"),
-       Value<FlagCodec, &S::newest>("newest",
-                                    "in transactions, use operations that "
-                                    "require the newest log format"),
-       Value<DurationCodec, &S::ttl>(
-           "ttl",
-           "TTL of the values written by half of the multi transactions (in a "
-           "leaderless cluster, by additional puts); 0s disables expiry"),
-       Value<PaceCodec, &S::pace>(
-           "pace",
-           "closed loop with a think time, or open loop with an arrival rate",
-           "\"open 500/s\""),
-       Rows<&S::changes>("changes", LoadChangeTable,
-                         "step changes and bursts in the load"),
-       SubTable<&S::day>("day", DayTable),
-       SubTable<&S::levels>("levels", LevelsTable),
-       Value<ChoiceCodec<ClientRoute>, &S::route>(
-           "route", "node that a client tries first"),
-       Value<ChoiceCodec<ClientPath>, &S::through>(
-           "protocol",
-           "client interface (resp pipelines about 3 operations, so a closed "
-           "loop generates more load)"),
-       Value<DurationCodec, &S::timeout>("timeout", "timeout per attempt")
-           .AtLeast(kMicrosecond),
-       Value<Count32, &S::retries>(
-           "retries",
-           "max retries with the same request ID, not counting early resends "
-           "and redirects")
-           .Between(0, 1'000),
-       Value<DurationRangeCodec, &S::backoff>("backoff",
-                                              "delay before a retry"),
-       Value<FlagCodec, &S::preload>("preload",
-                                     "write every key before the load starts"),
-       Value<FlagCodec, &S::final_reads>(
-           "final_reads", "read every key after the settle phase"),
-       Value<Maybe<Count64>, &S::operations>(
-           "operations",
-           "stop after this many operations (default: continue until "
-           "run.length)",
-           "10_000")
-           .AtLeast(1),
-       Rows<&S::script>("script", ScriptTable,
-                        "explicit operations, instead of generating them from "
-                        "mix, values and think time"),
-       Value<Count32, &S::script_of>(
-           "script_of",
-           "number of clients in the run that the script was recorded from; "
-           "used to generate the same values as that run")
-           .Between(0, 10'000)});
+  return {
+      Value<Count32, &S::clients>("clients",
+                                  "number of clients, named c1 to cN")
+          .Between(1, 10'000),
+      SubTable<&S::keys>("keys", KeysTable),
+      Value<SizeRangeCodec, &S::values>("values", "size of the values written",
+                                        "\"16B..4KiB\"")
+          .Between(8, kLargestValue),
+      Value<Maybe<SizeCodec>, &S::max_value_size>(
+          "max_value_size",
+          "make one value in 256 larger than `values`, up to this size",
+          "\"1MiB\"")
+          .Between(0, kLargestValue),
+      Value<FlagCodec, &S::edge_cases>(
+          "edge_cases",
+          "also use empty and binary keys and values, keys of the max length, "
+          "and keys that are prefixes of each other"),
+      Value<FlagCodec, &S::records>(
+          "records",
+          "write records with the fields color, id, n and text instead of "
+          "strings; not supported by the quorum model"),
+      SubTable<&S::mix>("mix", MixTable),
+      Value<DurationCodec, &S::index_at>(
+          "index_at",
+          "time at which a client creates an index on color, which scans by "
+          "color then use; 0s creates no index"),
+      Value<Count32, &S::accounts>("accounts",
+                                   "number of accounts for transfers")
+          .Between(2, 1'000),
+      Value<FlagCodec, &S::fencing>(
+          "fencing",
+          "use fencing tokens, so that a locked resource rejects writes from "
+          "previous lock holders"),
+      Value<FlagCodec, &S::newest>("newest",
+                                   "in transactions, use operations that "
+                                   "require the newest log format"),
+      Value<DurationCodec, &S::ttl>(
+          "ttl",
+          "TTL of the values written by half of the multi transactions (in a "
+          "leaderless cluster, by additional puts); 0s disables expiry")};
+}
+
+// Those that say when and how they send it.
+std::vector<Field> ClientFields() {
+  using S = WorkloadSpec;
+  return {
+      Value<PaceCodec, &S::pace>(
+          "pace",
+          "closed loop with a think time, or open loop with an arrival rate",
+          "\"open 500/s\""),
+      Rows<&S::changes>("changes", LoadChangeTable,
+                        "step changes and bursts in the load"),
+      SubTable<&S::day>("day", DayTable),
+      SubTable<&S::levels>("levels", LevelsTable),
+      Value<ChoiceCodec<ClientRoute>, &S::route>(
+          "route", "node that a client tries first"),
+      Value<ChoiceCodec<ClientPath>, &S::through>(
+          "protocol",
+          "client interface (resp pipelines about 3 operations, so a closed "
+          "loop generates more load)"),
+      Value<DurationCodec, &S::timeout>("timeout", "timeout per attempt")
+          .AtLeast(kMicrosecond),
+      Value<Count32, &S::retries>(
+          "retries",
+          "max retries with the same request ID, not counting early resends "
+          "and redirects")
+          .Between(0, 1'000),
+      Value<DurationRangeCodec, &S::backoff>("backoff", "delay before a retry"),
+      Value<FlagCodec, &S::preload>("preload",
+                                    "write every key before the load starts"),
+      Value<FlagCodec, &S::final_reads>(
+          "final_reads", "read every key after the settle phase"),
+      Value<Maybe<Count64>, &S::operations>(
+          "operations",
+          "stop after this many operations (default: continue until "
+          "run.length)",
+          "10_000")
+          .AtLeast(1),
+      Rows<&S::script>("script", ScriptTable,
+                       "explicit operations, instead of generating them from "
+                       "mix, values and think time"),
+      Value<Count32, &S::script_of>(
+          "script_of",
+          "number of clients in the run that the script was recorded from; "
+          "used to generate the same values as that run")
+          .Between(0, 10'000)};
+}
+
+}  // namespace
+
+const Table& WorkloadTable() {
+  static const Table kTable = [] {
+    Table table =
+        Section<WorkloadSpec>("The client workload.", OperationFields());
+    for (const Field& field : ClientFields()) table.fields.push_back(field);
+    return table;
+  }();
   return kTable;
 }
 

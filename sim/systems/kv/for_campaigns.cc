@@ -52,7 +52,7 @@ ScriptedOp RowOf(const PlannedOp& op, std::uint32_t client, Nanos at) {
   row.at = at;
   row.kind = KindOf(op);
   row.key = op.key_number;
-  if (!op.value.empty() && !op.merge) row.value = op.size;
+  if (op.size > 0) row.value = op.size;
   return row;
 }
 

@@ -324,6 +324,8 @@ TEST(Swarm, FeaturesThatNeedManyOptionsGetTheirShare) {
     runs["transactions on snapshots"] +=
         transactions && load.levels.isolation == txn::Isolation::kSnapshot;
     runs["values that expire"] += load.ttl > 0;
+    runs["edge cases with scans"] += load.edge_cases && load.mix.scan > 0;
+    runs["large values"] += load.max_value_size > 0u;
     runs["an index in many steps"] +=
         load.index_at > 0 && load.keys.count > 500;
   }

@@ -101,7 +101,8 @@ Cluster::Cluster(const Scenario& scenario, const ClusterOptions& options,
       replicas_(ReplicasOf(scenario)),
       config_nodes_(ConfigNodesOf(scenario)),
       source_(scenario.workload, world->seed(),
-              2 * scenario.run.length + kLongestLivenessPhase),
+              2 * scenario.run.length + kLongestLivenessPhase,
+              Kv(scenario.cluster).placement),
       recorder_(world, history, this,
                 DesignOf(scenario).facts().has_log
                     ? 0

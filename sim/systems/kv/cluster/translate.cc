@@ -13,7 +13,7 @@
 #include "sim/systems/kv/design/common.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
-#include "sim/systems/kv/workload/op_source.h"
+#include "sim/systems/kv/workload/edge_cases.h"
 
 namespace wringer::sim {
 namespace {
@@ -94,7 +94,7 @@ std::vector<std::string> FirstKeys(const Scenario& scenario,
   const std::uint64_t count = scenario.workload.keys.count;
   std::vector<std::string> keys;
   for (std::uint64_t i = 0; i < count; ++i) {
-    keys.push_back(OpSource::KeyName(i));
+    keys.push_back(NameOfKey(scenario.workload, shard::Placement::kRange, i));
   }
   absl::c_sort(keys);
   for (std::uint32_t i = 0; i < shards; ++i) {

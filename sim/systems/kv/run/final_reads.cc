@@ -187,7 +187,7 @@ std::vector<reports::KeyOwners> FinalReads::FindOwners() const {
   std::vector<std::string> names(state_->txn_keys.begin(),
                                  state_->txn_keys.end());
   for (std::uint64_t key = 0; key < cluster_->source().key_count(); ++key) {
-    names.push_back(OpSource::KeyName(key));
+    names.push_back(cluster_->source().KeyName(key));
   }
   for (const std::string& name : names) {
     reports::KeyOwners owners{.key = history_->InternKey(name)};

@@ -10,6 +10,7 @@
 #include "sim/systems/kv/run/background_work.h"
 #include "sim/systems/kv/run/final_reads.h"
 #include "sim/systems/kv/run/settling.h"
+#include "sim/systems/kv/workload/edge_cases.h"
 
 namespace wringer::sim {
 namespace {
@@ -21,9 +22,9 @@ constexpr Nanos kPause = 250 * kMillisecond;
 // of the workload, if the range has any.
 std::optional<std::string> OwnKeyIn(const shard::KeyRange& keys,
                                     shard::Placement placement,
-                                    std::uint64_t workload_keys) {
-  for (std::uint64_t i = 0; i < workload_keys; ++i) {
-    std::string key = OpSource::KeyName(i) + "/probe";
+                                    const WorkloadSpec& workload) {
+  for (std::uint64_t i = 0; i < workload.keys.count; ++i) {
+    std::string key = NameWithSuffix(workload, i, "/probe");
     if (keys.Contains(shard::RoutingKey(placement, key))) return key;
   }
   return std::nullopt;
@@ -104,8 +105,9 @@ void ProbeClient::ProbeAll(const Situation& situation, LivenessFacts* facts) {
              note(Ask(cluster, stream));
     });
     const auto key = absl::c_find_if(unread, [&](std::uint64_t one) {
-      return cluster->table().FindUserKey(OpSource::KeyName(one)).group ==
-             group.group;
+      return cluster->table()
+                 .FindUserKey(cluster->source().KeyName(one))
+                 .group == group.group;
     });
     if (!dead && key != unread.end()) {
       dead = note(ReadAgain(cluster, number, *key));
@@ -156,7 +158,7 @@ std::optional<Unanswered> ProbeClient::Ask(Cluster* cluster,
   for (const shard::Row& row : table.rows()) {
     if (stream.group != 0 && stream.group != row.group.value()) continue;
     const std::optional<std::string> key =
-        OwnKeyIn(row.keys, table.placement(), cluster->source().key_count());
+        OwnKeyIn(row.keys, table.placement(), scenario_.workload);
     if (!key) continue;
     auto unanswered =
         Insist(cluster, stream, Plan(stream.request, *key), /*strong=*/false);

@@ -128,6 +128,22 @@ void DrawLargeState(std::uint64_t seed, WorkloadSpec* workload) {
   workload->preload = true;
 }
 
+void DrawEdgeCases(std::uint64_t seed, WorkloadSpec* workload) {
+  Draw draw(seed, SwarmGroup::kWorkload, 4);
+  workload->edge_cases = draw.Percent(15);
+  // The first twelve keys have the extreme names (../workload/edge_cases.cc).
+  const std::uint64_t keys = draw.Count(12, 20);
+  if (workload->edge_cases) {
+    workload->keys.count = std::max(workload->keys.count, keys);
+  }
+  // Such a run takes about as long as one with a large state, so it is rare.
+  // Even the smallest size exceeds all drawn pages and blocks.
+  const bool large = draw.Percent(4);
+  constexpr std::uint64_t kSizes[] = {32 * kKiB, 128 * kKiB, kMiB, kMiB};
+  const std::uint64_t size = draw.Of(kSizes);
+  if (large) workload->max_value_size = size;
+}
+
 void DrawLevels(std::uint64_t seed, LevelsSpec* levels) {
   Draw draw(seed, SwarmGroup::kLevels);
   using Read = ReadLevelSpec::Kind;

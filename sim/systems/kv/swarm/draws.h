@@ -73,7 +73,8 @@ class FaultOrigins {
 
 // Whether there is so much data that a checkpoint or a snapshot takes long.
 inline bool HasLargeState(const WorkloadSpec& workload) {
-  return workload.preload && workload.keys.count >= 200;
+  return (workload.preload && workload.keys.count >= 200) ||
+         workload.max_value_size > 0u;
 }
 
 void DrawRun(std::uint64_t seed, RunSpec* run);
@@ -101,6 +102,8 @@ void DrawIndex(std::uint64_t seed, std::uint32_t percent,
                WorkloadSpec* workload);
 // In some runs, sets many keys with large values.
 void DrawLargeState(std::uint64_t seed, WorkloadSpec* workload);
+// In some runs, uses keys and values at the limits of the database.
+void DrawEdgeCases(std::uint64_t seed, WorkloadSpec* workload);
 void DrawLevels(std::uint64_t seed, LevelsSpec* levels);
 void DrawNetwork(std::uint64_t seed, NetworkSpec* network);
 // If the state is large, picks a network and a disk that are fast enough, and

@@ -35,6 +35,15 @@ Nanos SyncTime(const DiskSpec& disk) {
   return 50 * kMicrosecond;
 }
 
+// The mean size of a key and its value, as far as it exceeds the usual few
+// bytes of a key. See ../workload/edge_cases.cc: two keys have 4 KiB, and one
+// value in 256 is large, with about half the maximum size.
+std::uint64_t MeanBytes(const WorkloadSpec& load) {
+  return (load.values.low + load.values.high) / 2 +
+         load.max_value_size.value_or(0) / 512 +
+         (load.edge_cases ? 8 * kKiB / load.keys.count : 0);
+}
+
 // A transaction over several groups writes several entries in each of them.
 Nanos EntriesPerWrite(const Scenario& s) {
   return Kv(s.cluster).groups > 1 && s.workload.mix.has_transactions() ? 3 : 1;
@@ -54,8 +63,7 @@ Nanos FlushTime(const Scenario& s) {
   constexpr std::uint64_t kRecordsOfSession = 200;  // bytes for each write
   const WorkloadSpec& load = s.workload;
   const std::uint64_t bytes =
-      std::min(cost.buffer_bytes,
-               (load.values.low + load.values.high) / 2 + kRecordsOfSession);
+      std::min(cost.buffer_bytes, MeanBytes(load) + kRecordsOfSession);
   const std::uint64_t all = std::max<std::uint64_t>(load.mix.total(), 1);
   const std::uint64_t writes = all - load.mix.get - load.mix.scan;
   return EntriesPerWrite(s) * cost.syncs_per_flush * SyncTime(s.disk) *
@@ -88,8 +96,7 @@ Nanos WindowTime(const Scenario& s) {
   const DesignFacts& facts = DesignOf(s).facts();
   if (!facts.leader_changes) return 0;
   constexpr std::uint64_t kHeaderBytes = 100;
-  const SizeRange& values = s.workload.values;
-  const std::uint64_t entry = (values.low + values.high) / 2 + kHeaderBytes;
+  const std::uint64_t entry = MeanBytes(s.workload) + kHeaderBytes;
   const auto entries = [entry](const auto& options) {
     return Nanos(options.max_inflight *
                  std::max<std::uint64_t>(1, options.max_batch / entry));
@@ -134,8 +141,7 @@ Nanos SimulationCost(const Scenario& s) {
   const settings::EngineCost cost = CostOf(Kv(s).storage);
   const WorkloadSpec& load = s.workload;
   const Nanos per_copy =
-      cost.per_operation +
-      cost.per_byte * (Nanos(load.values.low + load.values.high) / 2);
+      cost.per_operation + cost.per_byte * Nanos(MeanBytes(load));
   // A scan with a filter may read all keys.
   const auto scanned = Nanos(load.keys.count * load.mix.scan /
                              std::max<std::uint64_t>(load.mix.total(), 1));

@@ -83,13 +83,14 @@ void FitLargeState(Scenario* s) {
   constexpr std::uint64_t kMaxTables = 48;
   const WorkloadSpec& load = s->workload;
   const std::uint64_t bytes =
-      load.keys.count * (load.values.low + load.values.high) / 2;
+      load.keys.count * (load.values.low + load.values.high) / 2 +
+      load.max_value_size.value_or(0);
   const std::uint64_t table = std::bit_ceil(bytes / kMaxTables);
   raise(&Kv(*s).storage.lsm.memtable_bytes, std::max(table, 8 * kKiB));
   raise(&Kv(*s).storage.lsm.table_bytes, table);
   raise(&Kv(*s).storage.lsm.level_bytes, 2 * table);
   // zstd would take most of the time of the run.
-  if (load.values.low >= kKiB)
+  if (load.values.low >= kKiB || load.max_value_size > 0u)
     Kv(*s).storage.lsm.compression = Compression::kNone;
   raise(&Kv(*s).replication.raft.snapshot_every, 200);
   raise(&Kv(*s).replication.raft.snapshot_chunk, 64 * kKiB);

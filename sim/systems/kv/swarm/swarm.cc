@@ -38,6 +38,7 @@ void DrawOptions(std::uint64_t seed, const Feature& feature, Scenario* s) {
   swarm::DrawLevels(seed, &s->workload.levels);
   swarm::DrawNetwork(seed, &s->network);
   swarm::DrawLargeState(seed, &s->workload);
+  swarm::DrawEdgeCases(seed, &s->workload);
   swarm::DrawDisk(seed, &s->disk);
   swarm::DrawClocks(seed, &s->clocks);
   feature.set_options(seed, s);

@@ -10,6 +10,7 @@
 #include "engine/base/check.h"
 #include "engine/query/page.h"
 #include "engine/txn/record.h"
+#include "sim/systems/kv/workload/edge_cases.h"
 
 namespace wringer::sim {
 namespace {
@@ -31,11 +32,32 @@ std::uint64_t EightLetters(std::uint64_t bits) {
   return x + kEach * 'a' - is_digit * ('a' + 26 - '2');
 }
 
+std::string Letters(OpId id, std::size_t size, RandomDraw* draw) {
+  // A value is never shorter than the id that makes it unique.
+  std::string value = absl::StrCat("v", id.value(), ":");
+  std::size_t at = value.size();
+  if (at >= size) return value;
+  // Random letters, so that values do not compress well: twelve from each draw.
+  // Each step writes 16, and the next step overwrites the last four.
+  value.resize(size + 16);
+  for (char* const out = value.data(); at < size; at += 12) {
+    const std::uint64_t bits = draw->Next();
+    const std::uint64_t first = EightLetters(bits);
+    const std::uint64_t second = EightLetters(bits >> 40);
+    std::memcpy(out + at, &first, 8);
+    std::memcpy(out + at + 8, &second, 8);
+  }
+  value.resize(size);
+  return value;
+}
+
 }  // namespace
 
-OpSource::OpSource(const WorkloadSpec& spec, std::uint64_t seed, Nanos horizon)
+OpSource::OpSource(const WorkloadSpec& spec, std::uint64_t seed, Nanos horizon,
+                   shard::Placement placement)
     : spec_(spec),
       seed_(seed),
+      placement_(placement),
       transactions_(spec_, seed),
       keys_(spec.keys),
       weight_total_(spec.mix.get + spec.mix.put + spec.mix.del + spec.mix.cas +
@@ -106,15 +128,15 @@ wire::OpKind OpKindOf(ScriptKind kind) {
 
 }  // namespace
 
-std::string OpSource::KeyName(std::uint64_t number) {
-  return absl::StrCat("k", number);
+std::string OpSource::KeyName(std::uint64_t number) const {
+  return NameOfKey(spec_, placement_, number);
 }
 
 void OpSource::DrawValue(PlannedOp* op, RandomDraw* draw) const {
   const auto size = static_cast<std::size_t>(
       draw->Between(static_cast<std::int64_t>(spec_.values.low),
                     static_cast<std::int64_t>(spec_.values.high)));
-  FillValue(size, op, draw);
+  FillValue(LargeSize(spec_, seed_, op->id).value_or(size), op, draw);
 }
 
 void OpSource::FillValue(std::size_t size, PlannedOp* op,
@@ -125,7 +147,8 @@ void OpSource::FillValue(std::size_t size, PlannedOp* op,
                             : FillValue(op->id, size, draw);
 }
 
-std::string OpSource::FillRecord(OpId id, std::size_t size, RandomDraw* draw) {
+std::string OpSource::FillRecord(OpId id, std::size_t size,
+                                 RandomDraw* draw) const {
   const std::uint64_t bits = draw->Next();
   const txn::Fields fields = {
       {"color", std::string(kColors[bits % kColors.size()])},
@@ -160,22 +183,10 @@ void OpSource::ShapeMerge(PlannedOp* op) {
   op->value = absl::StrCat(op->merge->removes ? "-" : "+", op->merge->element);
 }
 
-std::string OpSource::FillValue(OpId id, std::size_t size, RandomDraw* draw) {
-  // A value is never shorter than the id that makes it unique.
-  std::string value = absl::StrCat("v", id.value(), ":");
-  std::size_t at = value.size();
-  if (at >= size) return value;
-  // Random letters, so that values do not compress well: twelve from each draw.
-  // Each step writes 16, and the next step overwrites the last four.
-  value.resize(size + 16);
-  for (char* const out = value.data(); at < size; at += 12) {
-    const std::uint64_t bits = draw->Next();
-    const std::uint64_t first = EightLetters(bits);
-    const std::uint64_t second = EightLetters(bits >> 40);
-    std::memcpy(out + at, &first, 8);
-    std::memcpy(out + at + 8, &second, 8);
-  }
-  value.resize(size);
+std::string OpSource::FillValue(OpId id, std::size_t size,
+                                RandomDraw* draw) const {
+  std::string value = Letters(id, size, draw);
+  ShapeValue(spec_, id, &value);
   return value;
 }
 

@@ -15,6 +15,7 @@
 // The value of a put or compare-and-set starts with the id of the operation
 // that writes it ("v902:"), so values are unique and a person can read a dump
 // of a disk. A value that is a record of fields has the id in its field `id`.
+// edge_cases.h has the keys and values that do not follow this scheme.
 #ifndef WR_SIM_SYSTEMS_KV_WORKLOAD_OP_SOURCE_H_
 #define WR_SIM_SYSTEMS_KV_WORKLOAD_OP_SOURCE_H_
 
@@ -25,6 +26,7 @@
 
 #include "engine/base/random.h"
 #include "engine/base/types.h"
+#include "engine/shard/placement.h"
 #include "engine/wire/messages.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/workload_spec.h"
@@ -44,7 +46,7 @@ struct PlannedOp {
   bool is_record = false;  // put: `value` is an encoded record
   OpId expected_tag;       // cas
   // kQuery: if false, the query scans from `key` on. If true, it counts the
-  // keys that begin with `key` without its last digit.
+  // keys that begin with `key` without its last byte.
   bool counts = false;
   bool descending = false;
   std::uint32_t rows = 0;     // maximum number of keys to return
@@ -58,9 +60,10 @@ struct PlannedOp {
 
 class OpSource {
  public:
-  // `horizon`: see LoadCurve.
+  // `horizon`: see LoadCurve. `placement` limits the length of keys.
   OpSource(const WorkloadSpec& spec, std::uint64_t seed,
-           Nanos horizon = LoadCurve::kForever);
+           Nanos horizon = LoadCurve::kForever,
+           shard::Placement placement = shard::Placement::kRange);
 
   // True if the client has an operation `ordinal`; always true without a
   // script.
@@ -111,7 +114,8 @@ class OpSource {
     return OpId(ordinal * spec_.clients + client);
   }
   std::uint64_t key_count() const { return keys_.count(); }
-  static std::string KeyName(std::uint64_t number);
+  std::string KeyName(std::uint64_t number) const;
+  const WorkloadSpec& spec() const { return spec_; }
 
  private:
   ScriptKind DrawKind(RandomDraw* draw) const;
@@ -120,13 +124,14 @@ class OpSource {
   void DrawValue(PlannedOp* op, RandomDraw* draw) const;
   // REQUIRES: `op` is a put or compare-and-set.
   void FillValue(std::size_t size, PlannedOp* op, RandomDraw* draw) const;
-  static std::string FillRecord(OpId id, std::size_t size, RandomDraw* draw);
+  std::string FillRecord(OpId id, std::size_t size, RandomDraw* draw) const;
   void ShapeScan(PlannedOp* op) const;
   static void ShapeMerge(PlannedOp* op);
-  static std::string FillValue(OpId id, std::size_t size, RandomDraw* draw);
+  std::string FillValue(OpId id, std::size_t size, RandomDraw* draw) const;
 
   const WorkloadSpec spec_;
   std::uint64_t seed_;
+  const shard::Placement placement_;
   TxnSource transactions_;
   KeyPicker keys_;
   std::uint32_t weight_total_ = 0;

@@ -156,7 +156,9 @@ void Recorder::Called(std::uint32_t client, const PlannedOp& op,
     record.write_asked = LevelOf(operation.write_level);
     record.copies_asked = Clamp8(operation.write_level.copies);
   }
-  if (!op.value.empty()) record.written_digest = Hash64(op.value);
+  if (op.kind == wire::OpKind::kPut || op.kind == wire::OpKind::kCas) {
+    record.written_digest = Hash64(op.value);
+  }
   record.expected_tag = op.expected_tag.value();
   // A compare-and-set expects the last tag that any client got for its key.
   if (purged_ && op.kind == wire::OpKind::kCas &&

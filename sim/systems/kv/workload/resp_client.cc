@@ -99,9 +99,11 @@ gateway::GatewayOptions OptionsOf(const client::ClientOptions& options,
 
 RespClient::RespClient(const client::ShardedOptions& options, OpId first_txn,
                        wire::WriteLevel write_level, wire::ReadLevel read_level,
-                       env::Env* env, client::CompletionSink* sink)
+                       std::uint64_t large_value, env::Env* env,
+                       client::CompletionSink* sink)
     : env_(env),
       sink_(sink),
+      large_value_(large_value),
       client_(options, first_txn, env, this),
       gateway_(OptionsOf(options.client, write_level, read_level), env, this,
                this),
@@ -183,9 +185,14 @@ void RespClient::OnTimer(std::uint64_t) {
 void RespClient::SendFresh() {
   if (fresh_.empty()) return;
   std::size_t bytes = 0;
-  for (const client::Operation& op : fresh_) bytes += op.value.size();
+  std::uint64_t returned = 0;
+  for (const client::Operation& op : fresh_) {
+    bytes += op.value.size();
+    if (op.kind == OpKind::kGet) returned += large_value_;
+  }
   const bool transaction = fresh_.size() > 1 && !gateway_.options.leaderless &&
                            bytes < gateway::Run::kMaxBytes &&
+                           returned <= txn::kMaxReturnedBytes &&
                            draws_.Chance(kTransaction);
   if (transaction) {
     resp::AppendCommand({"MULTI"}, &requests_);

@@ -42,10 +42,12 @@ class RespClient final : private gateway::Cluster,
                          private client::CompletionSink,
                          private env::TimerTarget {
  public:
-  // `env` and `sink` must outlive the client.
+  // `env` and `sink` must outlive the client. `large_value`: the size that a
+  // GET may return, if that can exceed the limit of a transaction; otherwise 0.
   RespClient(const client::ShardedOptions& options, OpId first_txn,
              wire::WriteLevel write_level, wire::ReadLevel read_level,
-             env::Env* env, client::CompletionSink* sink);
+             std::uint64_t large_value, env::Env* env,
+             client::CompletionSink* sink);
   ~RespClient() override;
 
   // Registers as receiver of the bus.
@@ -115,6 +117,7 @@ class RespClient final : private gateway::Cluster,
 
   env::Env* const env_;
   client::CompletionSink* const sink_;
+  const std::uint64_t large_value_;
   client::SpreadClient client_;
   KeyPlaces places_;
   gateway::Gateway gateway_;

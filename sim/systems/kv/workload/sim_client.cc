@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "engine/base/check.h"
 #include "engine/client/batches.h"
 #include "sim/scenario/load_curve.h"
@@ -53,7 +54,8 @@ SimClient::SimClient(const SimClientOptions& options, env::Env* env,
   client::CompletionSink* const sink = this;
   resp_ = std::make_unique<RespClient>(
       GroupsOf(options), FirstTxnOf(env->self, options.client.incarnation),
-      options.write_level, options.read_level, env, sink);
+      options.write_level, options.read_level,
+      source->spec().max_value_size.value_or(0), env, sink);
 }
 
 void SimClient::Start(Nanos elapsed) {
@@ -248,7 +250,9 @@ void SimClient::CallScan(const PlannedOp& op) {
     scan.select.limit = op.rows;
     scan.select.descending = op.descending;
     // A query uses the index only if all its keys have the index's prefix.
-    if (!op.color.empty()) scan.keys = shard::RangeOfPrefix(kIndexPrefix);
+    if (!op.color.empty() && absl::StartsWith(op.key, kIndexPrefix)) {
+      scan.keys = shard::RangeOfPrefix(kIndexPrefix);
+    }
     if (op.descending) {
       scan.keys.end = op.key + '\0';
     } else {

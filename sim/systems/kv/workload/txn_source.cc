@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/random.h"
-#include "sim/systems/kv/workload/op_source.h"
+#include "sim/systems/kv/workload/edge_cases.h"
 
 namespace wringer::sim {
 namespace {
@@ -41,7 +41,7 @@ Lock LockIn(Slice value) {
 std::string TxnSource::KeyName(std::uint64_t i, std::uint64_t count,
                                Slice kind) const {
   const std::uint64_t neighbour = i * spec_.keys.count / count;
-  return absl::StrCat(OpSource::KeyName(neighbour), "/", kind, i);
+  return NameWithSuffix(spec_, neighbour, absl::StrCat("/", kind, i));
 }
 
 PlannedTxn TxnSource::MakeAudit() const {
