@@ -96,7 +96,9 @@ absl::Status LogStoreImpl::CountBoot() {
   meta_.forgot |= empty && !options_.bootstrap;
   const std::string restored =
       absl::StrCat(options_.directory, "/", kRestoredName);
-  const bool copied = env_->files->Stat(restored).ok();
+  const absl::Status found = env_->files->Stat(restored).status();
+  if (!found.ok() && !absl::IsNotFound(found)) return found;
+  const bool copied = found.ok();
   meta_.copied |= copied && !empty;
   ++meta_.incarnation;
   meta_.wal = wal_.id();

@@ -134,6 +134,7 @@ struct IoCalls {
   bool names = false;       // changes of file names, and syncs of directories
   bool journal = false;     // journal commits; the file system turns read-only
   bool write_back = false;  // background writes; the next sync then fails
+  bool lookup = false;  // opening an existing file, stat, listing a directory
   bool operator==(const IoCalls&) const = default;
 };
 

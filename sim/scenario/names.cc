@@ -131,7 +131,8 @@ const FlagNames<IoCalls>& FlagsOf<IoCalls>() {
   static constexpr FlagName<IoCalls> kNames[] = {
       {"read", &IoCalls::read},       {"write", &IoCalls::write},
       {"sync", &IoCalls::sync},       {"names", &IoCalls::names},
-      {"journal", &IoCalls::journal}, {"write-back", &IoCalls::write_back}};
+      {"journal", &IoCalls::journal}, {"write-back", &IoCalls::write_back},
+      {"lookup", &IoCalls::lookup}};
   static constexpr FlagNames<IoCalls> kAll{"I/O operation", kNames};
   return kAll;
 }

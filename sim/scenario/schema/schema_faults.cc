@@ -315,7 +315,8 @@ const std::vector<Field>& DiskFields() {
           "I/O operations that fail or hang: read, write, sync, names (name "
           "changes and directory syncs), journal (file system commits; the "
           "file system is read-only until remounted), write-back (background "
-          "writes; the next sync reports the error)",
+          "writes; the next sync reports the error), lookup (opening an "
+          "existing file, stat and listing a directory; not for programs)",
           "[\"write\", \"sync\"]")
           .For(Of(K::kIoError, K::kIoHang)),
       Value<Count64, &S::errors>(

@@ -62,6 +62,10 @@ bool NeedsAim(const FaultSpec& fault) {
           fault.trigger.kind == Kind::kCall);
 }
 
+bool FailsACall(const FaultSpec& fault) {
+  return fault.kind == FaultKind::kIoError && fault.trigger.kind == Kind::kCall;
+}
+
 // Runs the load until `until`, and returns the sites after the quiet start.
 std::vector<Site> Probe(std::uint64_t seed, Nanos until, Scenario scenario) {
   scenario.mutants.clear();
@@ -122,20 +126,39 @@ const Site* DrawSite(const std::vector<Site>& sites, Kind kind,
   return fit[draw->Count(0, std::uint32_t(fit.size() - 1))];
 }
 
+// Lets the error hit the call of the site, and only its files.
+void FailCallAt(const Site& site, FaultSpec* error) {
+  const std::string& call = site.call;
+  IoCalls& on = error->on = {};
+  on.read = call == "read";
+  on.write = call == "write" || call == "ftruncate" || call == "fallocate";
+  on.sync = call == "fsync" && site.file != ".";
+  on.lookup = call == "open" || call == "stat" || call == "getdents";
+  // An open may create its file, and a sync may be that of a directory.
+  on.names = call == "open" || call == "fsync" || on == IoCalls{};
+  error->path = site.file == "." ? "" : site.file;
+}
+
 }  // namespace
 
 void AimAtReachedSites(std::uint64_t seed, std::size_t first_generated,
                        Scenario* scenario) {
-  const auto timeline =
-      absl::MakeSpan(scenario->faults.timeline).subspan(first_generated);
-  if (absl::c_none_of(timeline, NeedsAim)) return;
+  std::vector<FaultSpec*> faults;
+  for (FaultSpec& fault :
+       absl::MakeSpan(scenario->faults.timeline).subspan(first_generated)) {
+    if (NeedsAim(fault)) faults.push_back(&fault);
+  }
+  if (faults.empty()) return;
+  // Only the first fault can hit a rare site, such as a call of recovery.
+  absl::c_stable_partition(
+      faults, [](const FaultSpec* fault) { return FailsACall(*fault); });
   swarm::Draw draw(seed, SwarmGroup::kSites, 2);
   const Nanos length = scenario->run.length;
   const std::vector<Site> sites =
       Probe(seed, draw.Between(length / 4, length * 7 / 8), *scenario);
   std::optional<Nanos> first;
-  for (FaultSpec& fault : timeline) {
-    if (!NeedsAim(fault)) continue;
+  for (FaultSpec* const one : faults) {
+    FaultSpec& fault = *one;
     const Site* const site =
         DrawSite(sites, fault.trigger.kind, first ? kRecurs : 1, &draw);
     if (site == nullptr) continue;
@@ -146,6 +169,7 @@ void AimAtReachedSites(std::uint64_t seed, std::size_t first_generated,
     } else {
       fault.trigger.text = site->call;
       fault.trigger.file = site->file;
+      if (FailsACall(fault)) FailCallAt(*site, &fault);
     }
     if (first) {
       fault.trigger.from = draw.Between(*first + 1, (*first + length) / 2 + 1);

@@ -48,7 +48,9 @@ constexpr Edit kParameterEdits[] = {
     [](FaultSpec* f) { f->reads = 1; },
     [](FaultSpec* f) { f->sticky = false; },
     [](FaultSpec* f) { f->snapshot = false; },
-    [](FaultSpec* f) { f->bits = CountRange{1, 1}; },
+    [](FaultSpec* f) {
+      f->bits = CountRange{1, 1};
+    },
     [](FaultSpec* f) { f->factor = std::max(2u, f->factor / 2); },
     [](FaultSpec* f) { f->on.read = false; },
     [](FaultSpec* f) { f->on.write = false; },
@@ -56,6 +58,7 @@ constexpr Edit kParameterEdits[] = {
     [](FaultSpec* f) { f->on.names = false; },
     [](FaultSpec* f) { f->on.journal = false; },
     [](FaultSpec* f) { f->on.write_back = false; },
+    [](FaultSpec* f) { f->on.lookup = false; },
 };
 
 void ProposeShorter(const Scenario& scenario, std::size_t fault,

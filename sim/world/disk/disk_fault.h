@@ -36,6 +36,7 @@ enum class DiskOp : std::uint8_t {
   kLoseWrite,      // a write-back "succeeds" but one page keeps its old bytes
   kMisdirect,      // as kLoseWrite, and the page overwrites another one
   kMisdirectRead,  // the device returns the bytes of another page, silently
+  kLookup,         // an open that changes nothing, Stat, List
 };
 
 // True if all of `text` matches `pattern`, in which * stands for any bytes.
@@ -51,7 +52,7 @@ struct IoFault {
   std::uint64_t count = 1;        // times to fire; 0: for ever
   std::uint32_t ppm = 1'000'000;  // chance to fire on a matching operation
   // The call never returns, instead of failing: its fiber waits until the node
-  // dies. For kRead, kWrite, kSync and kMetadata.
+  // dies. For kRead, kWrite, kSync, kMetadata and kLookup.
   bool hangs = false;
   // kMisdirectRead: every later read of the page returns the wrong bytes too,
   // until it is rewritten.

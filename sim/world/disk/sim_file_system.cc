@@ -69,6 +69,17 @@ absl::Status SimFileSystem::BeginChange(Slice call, Slice path) {
   return absl::OkStatus();
 }
 
+// Reading an inode or a directory may fail, too. The caller then cannot know
+// whether the file exists.
+absl::Status SimFileSystem::BeginLookup(Slice call, Slice path) {
+  if (view_->admitted) return absl::OkStatus();
+  WR_RETURN_IF_ERROR(view_->PassHangs(DiskOp::kLookup, path));
+  const IoFault* fault = view_->disk->faults_.Check(DiskOp::kLookup, path);
+  if (fault == nullptr) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      call, " ", path, ": I/O error (fault ", fault->id.value(), ")"));
+}
+
 absl::Status SimFileSystem::CheckSpace(Slice call, const FileTree::Place& place,
                                        bool new_inode) const {
   SimDisk& disk = *view_->disk;
@@ -113,6 +124,7 @@ absl::StatusOr<std::unique_ptr<env::File>> SimFileSystem::Open(
     WR_RETURN_IF_ERROR(BeginChange("open", path));
     WR_ASSIGN_OR_RETURN(place, disk.tree_.ResolvePlace(path));
   } else {
+    WR_RETURN_IF_ERROR(BeginLookup("open", path));
     view_->Charge(0);
   }
   if (place.target == nullptr) {
@@ -310,6 +322,7 @@ absl::Status SimFileSystem::MakeDirectory(Slice path) {
 
 absl::StatusOr<std::vector<std::string>> SimFileSystem::List(Slice path) {
   WR_RETURN_IF_ERROR(view_->Enter("List"));
+  WR_RETURN_IF_ERROR(BeginLookup("list", path));
   WR_ASSIGN_OR_RETURN(const Inode* inode, view_->disk->tree_.Resolve(path));
   if (!inode->is_directory) {
     return absl::InvalidArgumentError(absl::StrCat("not a directory: ", path));
@@ -322,6 +335,7 @@ absl::StatusOr<std::vector<std::string>> SimFileSystem::List(Slice path) {
 
 absl::StatusOr<env::FileStat> SimFileSystem::Stat(Slice path) {
   WR_RETURN_IF_ERROR(view_->Enter("Stat"));
+  WR_RETURN_IF_ERROR(BeginLookup("stat", path));
   WR_ASSIGN_OR_RETURN(const Inode* inode, view_->disk->tree_.Resolve(path));
   view_->Charge(0);
   env::FileStat stat;

@@ -106,6 +106,7 @@ class SimFileSystem final : public env::FileSystem {
   absl::Status CheckSpace(Slice call, const FileTree::Place& place,
                           bool new_inode) const;
   absl::Status BeginChange(Slice call, Slice path);
+  absl::Status BeginLookup(Slice call, Slice path);
   absl::Status CheckRename(const FileTree::Place& from,
                            const FileTree::Place& to) const;
   absl::StatusOr<Inode*> CreateFile(Slice path, const FileTree::Place& place);

@@ -178,7 +178,8 @@ class FailingCalls : public DiskFault {
         {fault.on.sync, DiskOp::kSync},
         {fault.on.names, DiskOp::kMetadata},
         {fault.on.journal, DiskOp::kJournal},
-        {fault.on.write_back, DiskOp::kWriteBack}};
+        {fault.on.write_back, DiskOp::kWriteBack},
+        {fault.on.lookup, DiskOp::kLookup}};
     for (const auto& [wanted, op] : calls) {
       if (!wanted) continue;
       IoFault rule;
@@ -187,7 +188,7 @@ class FailingCalls : public DiskFault {
       rule.hangs = hangs_;
       rule.eager = op == DiskOp::kWriteBack;
       rule.count = hangs_ ? 0 : fault.errors;
-      const bool read = op == DiskOp::kRead;
+      const bool read = op == DiskOp::kRead || op == DiskOp::kLookup;
       if (!hangs_) rule.on_fired = [disk, read] { disk->on_error(read); };
       rules_.push_back(disk_->AddFault(std::move(rule)));
       if (op == DiskOp::kJournal) journal_ = rules_.back();

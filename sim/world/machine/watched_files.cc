@@ -130,9 +130,11 @@ class WatchedFiles final : public env::FileSystem {
     return Watched(watch_, kChanges, call, "mkdir", "disk.mkdir", path);
   }
   absl::StatusOr<std::vector<std::string>> List(Slice path) override {
+    if (watch_.before) watch_.before("getdents", path);
     return files_->List(path);
   }
   absl::StatusOr<env::FileStat> Stat(Slice path) override {
+    if (watch_.before) watch_.before("stat", path);
     return files_->Stat(path);
   }
   absl::Status SyncDirectory(Slice path) override {

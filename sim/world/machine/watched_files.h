@@ -26,8 +26,8 @@
 namespace wringer::sim {
 
 inline constexpr Slice kWatchedCalls[] = {
-    "open",  "read",   "write",  "ftruncate", "fallocate",
-    "fsync", "unlink", "rename", "link",      "mkdir"};
+    "open",   "read",   "write", "ftruncate", "fallocate", "fsync",
+    "unlink", "rename", "link",  "mkdir",     "stat",      "getdents"};
 
 // `trace` and `world` must outlive the file system.
 struct FileWatch {

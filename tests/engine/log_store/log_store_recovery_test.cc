@@ -142,5 +142,19 @@ TEST(LogStoreRecovery, MutantCutsTheLogAtTheFirstDamagedEntry) {
   }
 }
 
+// Otherwise a node with restored files would vote as if it had lost nothing.
+TEST(LogStoreRecovery, AnErrorDoesNotHideThatTheFilesWereRestored) {
+  const std::string mark = std::string(kDirectory) + "/" + kRestoredName;
+  FakeDisk disk;
+  TenEntries(&disk);
+  ASSERT_TRUE(disk.Open(mark, {.create = true}).ok());
+  disk.set_hook([&mark](FakeDisk::Op, const std::string& path) {
+    return path == mark ? absl::UnavailableError("I/O error")
+                        : absl::OkStatus();
+  });
+  const LogBoot boot(&disk);
+  EXPECT_TRUE(absl::IsUnavailable(boot.status())) << boot.status();
+}
+
 }  // namespace
 }  // namespace wringer::log_store

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
 #include "sim/harness/run.h"
+#include "sim/systems/kv/aim.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/swarm/swarm.h"
 
@@ -102,6 +104,31 @@ TEST(Situations, NothingIsWrittenForAWhile) {
   ExpectSeen(
       Has("quiet"), [](const auto& r) { return ClientsStoodStill(r, "quiet"); },
       50);
+}
+
+TEST(Situations, AFileSystemTurnsReadOnly) {
+  ExpectSeen(
+      Has("read-only"),
+      [](const auto& r) { return Effective(r, "read-only") != nullptr; }, 5);
+}
+
+TEST(Situations, RareDiskCallsOfEveryKindFail) {
+  std::set<std::string> missing = {"open",   "read",   "write", "fsync",
+                                   "unlink", "rename", "stat",  "getdents"};
+  for (std::uint64_t seed = 1; seed <= 3 * kPlans && !missing.empty(); ++seed) {
+    Scenario scenario = DrawSwarm(seed, {});
+    if (!Has("cold")(scenario)) continue;
+    AimAtReachedSites(seed, 0, &scenario);
+    RunOptions run;
+    run.seed = seed;
+    run.until = scenario.run.length;
+    run.oracles = false;
+    const auto result = sim::Run(scenario, run);
+    ASSERT_TRUE(result.ok()) << seed << ": " << result.status();
+    const LedgerEntry* const error = Effective(*result, "cold");
+    if (error != nullptr) missing.erase(error->fault.trigger.text);
+  }
+  EXPECT_EQ(missing, std::set<std::string>());
 }
 
 TEST(Situations, SingleMessagesArriveLate) {

@@ -44,6 +44,10 @@
 //             of them is cut off from all but the clients, until the other
 //             replicas continue without it.
 //   site      One disk call of a node stalls, or the node dies before the call.
+//   cold      A disk call fails, of any kind and on any file: also one that
+//   only
+//             recovery, a compaction, a snapshot or a cache miss makes.
+//   read-only A file system fails to commit its journal, and turns read-only.
 //   held      The next messages of a node that has reached a mark arrive late.
 //   burst     For a short time, the load is several times as high.
 #include <algorithm>
@@ -52,6 +56,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/marks.h"
 #include "sim/harness/nemesis/sites.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
@@ -588,6 +593,49 @@ void DrawSiteStrikes(Draw draw, Scenario* s) {
   }
 }
 
+// Random errors almost always hit the log, because it has most of the calls.
+// ../aim.h gives this error any call that the run makes, however rare.
+void DrawColdErrors(Draw draw, Scenario* s) {
+  if (!draw.Percent(15)) return;
+  // The node recovers from its disk, and may then need a snapshot.
+  FaultSpec restart =
+      Fault("cold-restart",
+            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPowerLoss,
+            draw.LogUniform(5 * kMillisecond, 600 * kMillisecond));
+  restart.nodes = {Target::Node(NodeId(draw.Count(1, s->cluster.nodes)))};
+  restart.trigger.kind = FaultTrigger::Kind::kEvent;
+  restart.trigger.event = FaultEvent::kWriteAcked;
+  restart.trigger.from = kQuiet;
+  restart.trigger.count = draw.Count(1, 20);
+  s->faults.timeline.push_back(std::move(restart));
+  constexpr std::uint64_t kErrorRound = 1;  // of DrawStrike
+  const Nanos from = draw.Moment(s->run.length * 3 / 4);
+  for (FaultSpec& fault :
+       DrawStrike(&draw, absl::StrCat(kMomentPrefix, "cold"),
+                  {.call = "fsync", .file = ""}, kErrorRound, from, *s)) {
+    s->faults.timeline.push_back(std::move(fault));
+  }
+  // Old keys that are rarely used: nothing writes them again if the error loses
+  // them, and they are in no cache.
+  WorkloadSpec& load = s->workload;
+  const std::uint64_t keys = draw.Count(64, 150);
+  if (draw.Percent(30) || load.keys.count >= keys) return;
+  load.keys = {keys, {KeyPick::Kind::kZipf, 900'000}};
+  load.values.high =
+      std::clamp<std::uint64_t>(256, load.values.low, load.values.high);
+  load.preload = true;
+}
+
+void DrawReadOnly(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(4);
+  FaultSpec error = Fault("read-only", FaultKind::kIoError,
+                          draw.Between(100, 1000) * kMillisecond);
+  error.trigger.at = draw.Moment(s->run.length * 3 / 4);
+  error.nodes = {Target::Node(NodeId(draw.Count(1, s->cluster.nodes)))};
+  error.on.journal = true;
+  if (on) s->faults.timeline.push_back(std::move(error));
+}
+
 void DrawHeldMessages(Draw draw, Scenario* s) {
   const bool on = draw.Percent(10);
   FaultSpec held = Fault("held", FaultKind::kLink,
@@ -655,7 +703,9 @@ constexpr Situation kSituations[] = {
     {DrawHeldMessages, 2032},
     {DrawBurst, 2033},
     {DrawCreepingPartition, 2034},
-    {DrawEcho, 2035}};
+    {DrawEcho, 2035},
+    {DrawColdErrors, 2036},
+    {DrawReadOnly, 2037}};
 
 }  // namespace
 

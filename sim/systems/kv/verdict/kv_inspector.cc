@@ -62,7 +62,8 @@ std::uint8_t KvInspector::MayViolateAfter(const Scenario& scenario,
   }
   // A failed sync drops unsynced writes, as a power loss does.
   const bool drops = entry.fault.kind == FaultKind::kIoError &&
-                     (entry.fault.on.sync || entry.fault.on.write_back) &&
+                     (entry.fault.on.sync || entry.fault.on.write_back ||
+                      entry.fault.on.journal) &&
                      !SyncsBeforeAck(Kv(scenario).wal) &&
                      !DesignOf(scenario).facts().has_log;
   return drops ? MayViolate(scenario, {FaultKind::kPowerLoss}) : 0;

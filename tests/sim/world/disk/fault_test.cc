@@ -19,6 +19,18 @@ TEST(IoFaults, OneShotFailsOnce) {
   EXPECT_EQ(d.disk().fault_count(id).fired, 1u);
 }
 
+TEST(IoFaults, OpeningStatAndListingCanFail) {
+  TestDisk d;
+  d.Install("/f", "x");
+  IoFault fault = On(DiskOp::kLookup);
+  fault.count = 3;
+  d.disk().AddFault(fault);
+  EXPECT_TRUE(absl::IsUnavailable(d.fs().Open("/f", {}).status()));
+  EXPECT_TRUE(absl::IsUnavailable(d.fs().Stat("/absent").status()));
+  EXPECT_TRUE(absl::IsUnavailable(d.fs().List("/").status()));
+  EXPECT_EQ(d.Read("/f"), "x");
+}
+
 TEST(IoFaults, TheNthMatchingWriteFailsWithoutEffect) {
   TestDisk d;
   IoFault fault = On(DiskOp::kWrite);
