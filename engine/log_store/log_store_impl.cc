@@ -248,7 +248,7 @@ void LogStoreImpl::OnDurable(Lsn end) {
     TakeProven();
   }
   EvictCache();
-  if (drop) DropSegments();
+  if (drop && !WR_PLANTED(kWalKeepsSegments)) DropSegments();
   if (durable_ != before || drop) listener_->OnDurable(durable_);
 }
 

@@ -96,6 +96,13 @@ void Answers::FailAll() {
   }
 }
 
+void Answers::FailWaiters() {
+  ReplyAfterApply waiter;
+  while (waiters_.TakeUpTo(LogIndex(~LogIndex::rep{0}), &waiter)) {
+    Answer(waiter.ticket, Outcome::kUnknown);
+  }
+}
+
 void Answers::OnAppended(Ticket ticket, LogPosition at) {
   if (OpenRequest* open = tickets_.Find(ticket)) open->appended_in = at.term;
   const LogIndex index = at.index;

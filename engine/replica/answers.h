@@ -60,6 +60,9 @@ class Answers {
   // Answers all tickets with kUnknown, or kUnavailable for reads. Call it when
   // this replica will never learn their outcome.
   void FailAll();
+  // Answers the tickets that wait for an entry with kUnknown. Call it when a
+  // replica snapshot has replaced the log: their entries will not be executed.
+  void FailWaiters();
 
   // Call when the model has appended the request of `ticket` to its log.
   void OnAppended(replication::Ticket ticket, LogPosition at);

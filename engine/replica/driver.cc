@@ -27,6 +27,9 @@ namespace {
 // Cookie of lock_timer_. The other timers are those of the model.
 constexpr std::uint64_t kLockTimer = replication::kMaxTimers;
 
+// Rare enough to cost nothing, and more often than the timeouts that it checks.
+constexpr Nanos kCleanUpEvery = 500 * kMillisecond;
+
 // True if the execution of the command may depend on the time.
 bool NeedsTime(const wire::Command& command) {
   return command.time.has_value() || command.kind == wire::OpKind::kDelete ||
@@ -112,6 +115,31 @@ void Driver::Take(const replication::Input& input) {
   NoticeRole();
   if (had_role && last_role_.role == Role::kStarting) return OnDiverged();
   if (parts_->state_lost) NoticeRestored();
+  if (input.now.monotonic >= clean_up_at_) CleanUp(input.now.monotonic);
+}
+
+// It needs no timer, because heartbeats step the model even without clients.
+void Driver::CleanUp(Nanos now) {
+  clean_up_at_ = now + kCleanUpEvery;
+  if (halted_) return;
+  parts_->maintenance->WakeIfEngineHasWork();
+  if (parts_->applier == nullptr) return;
+  lock_waiters_.DropEnded();
+  parts_->snapshot_receiver->DropAbandoned();
+  for (const replication::Ticket ticket :
+       parts_->reader->DropOverdue(parts_->log->last().index)) {
+    answers_.Answer(ticket, Outcome::kUnavailable);
+  }
+}
+
+Holdings Driver::holdings() const {
+  Holdings held{.requests = answers_.open(),
+                .messages = promises_.held(),
+                .locks = lock_waiters_.size()};
+  if (parts_->applier == nullptr) return held;
+  held.arriving_snapshots = parts_->snapshot_receiver->receiving() ? 1 : 0;
+  held.read_views = parts_->snapshot_sender->held() + parts_->reader->views();
+  return held;
 }
 
 void Driver::Submit(NodeId from, wire::ClientRequest request, Slice payload,
@@ -431,6 +459,7 @@ void Driver::OnSnapshotInstalled(LogPosition at, bool ok) {
       log.SubmitTruncateSuffix(log.base().index);
     }
     log.SubmitDropPrefix(at);
+    answers_.FailWaiters();
     parts_->observer->OnInstalled(
         {.node = parts_->options.replication.self,
          .incarnation = parts_->outbox->incarnation(),

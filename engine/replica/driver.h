@@ -57,6 +57,7 @@ class Driver final : public Host,
   bool started() const { return started_; }
   bool halted() const { return halted_; }
   std::size_t open_requests() const { return answers_.open(); }
+  Holdings holdings() const;
   // Increases with each step of the model and each callback of the log store.
   // While it is unchanged, observers see no change in the model or the log.
   std::uint64_t changes() const { return changes_; }
@@ -134,6 +135,8 @@ class Driver final : public Host,
   void Fetch(const replication::Fetch& fetch);
   void DropPrefix(LogPosition upto);
   void NoticeRole();
+  // Releases what only a later write would release otherwise.
+  void CleanUp(Nanos now);
   void SendUrgentHeartbeats();
   // Lets ServeLockQueue run in a later event, if any transaction is queued.
   void PokeLockQueue(Nanos after = 0);
@@ -167,6 +170,7 @@ class Driver final : public Host,
   bool pumping_ = false;
   bool stepped_ = false;  // the model may have new outputs in `collecting_`
   std::uint64_t changes_ = 0;
+  Nanos clean_up_at_ = 0;
 
   Admission admission_;
   Answers answers_;

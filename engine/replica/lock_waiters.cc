@@ -48,10 +48,6 @@ std::vector<std::string> LockWaiters::KeysOf(
 void LockWaiters::OnAnswer(const OpenRequest& open, wire::Outcome outcome) {
   if (open.reserves.empty()) return;
   const Nanos now = clock_->Monotonic();
-  if (now >= sweep_at_) {
-    std::erase_if(until_, [now](const auto& one) { return one.second <= now; });
-    sweep_at_ = now + kReserveFor;
-  }
   for (const std::string& key : open.reserves) {
     if (outcome == wire::Outcome::kLocked) {
       until_[{key, open.client, open.op}] = now + kReserveFor;
@@ -59,6 +55,11 @@ void LockWaiters::OnAnswer(const OpenRequest& open, wire::Outcome outcome) {
       until_.erase({key, open.client, open.op});
     }
   }
+}
+
+void LockWaiters::DropEnded() {
+  const Nanos now = clock_->Monotonic();
+  std::erase_if(until_, [now](const auto& one) { return one.second <= now; });
 }
 
 bool LockWaiters::Reserved(const std::string& key) const {

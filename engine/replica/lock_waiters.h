@@ -45,6 +45,10 @@ class LockWaiters {
   // others, changes it into the step `vote` and returns true.
   bool Overrule(wire::Command* command);
   bool Reserved(const std::string& key) const;
+  // Removes the reservations whose clients have given up.
+  void DropEnded();
+  // Reservations and queued transactions.
+  std::size_t size() const { return until_.size() + queue_.size(); }
 
   LockQueue& queue() { return queue_; }
 
@@ -53,7 +57,6 @@ class LockWaiters {
   env::Clock* const clock_;
   // When each reservation ends, by key and waiting operation.
   std::map<std::tuple<std::string, ClientId, OpId>, Nanos> until_;
-  Nanos sweep_at_ = 0;  // when ended reservations are removed next
 };
 
 }  // namespace wringer::replica

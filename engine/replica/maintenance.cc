@@ -23,8 +23,6 @@ constexpr Nanos kPurgeIsOver = kSecond;
 // Reclaiming space reads all data. It is worth that only if one in this many
 // entries of the engine was purged.
 constexpr std::uint64_t kEntriesPerPurged = 8;
-// Apart from keep_log, a log keeps one byte for this many free ones at most.
-constexpr std::uint64_t kFreePerKeptByte = 8;
 
 }  // namespace
 

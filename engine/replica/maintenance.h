@@ -19,6 +19,9 @@ namespace wringer::replica {
 
 class Maintenance {
  public:
+  // Apart from keep_log, a log keeps one byte for this many free ones at most.
+  static constexpr std::uint64_t kFreePerKeptByte = 8;
+
   // `applier` is null for leaderless models, which have no log to truncate.
   Maintenance(const ReplicaOptions& options, env::Env* env,
               storage::StorageEngine* engine, const log_store::LogStore* log,
@@ -30,6 +33,11 @@ class Maintenance {
   // Call after a write was applied: wakes the fiber if there is work. Does not
   // yield.
   void Poke();
+  // The engine also gets work without a write: the end of a read view frees
+  // files. Does not yield.
+  void WakeIfEngineHasWork() {
+    if (!work_.empty() && engine_->HasWork()) work_.WakeOne();
+  }
   // Waits until the log is durable up to the last entry that had been applied
   // when the storage engine was at `sequence`. This is needed because a leader
   // may execute entries that only other replicas have made durable. May yield.

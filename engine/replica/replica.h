@@ -88,6 +88,8 @@ class Replica {
                : 0;
   }
   ReplicaView Inspect() const;
+  // REQUIRES: the replica serves.
+  Holdings holdings() const { return driver_->holdings(); }
   // Faster than Inspect: sets only `id`, `state`, `replication`, `durable` and
   // the fields about the log.
   ReplicaView InspectLog() const;

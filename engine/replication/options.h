@@ -184,6 +184,9 @@ struct ReplicationOptions {
   QuorumOptions quorum;
 };
 
+// Entries kept in the log after a checkpoint, for slow backups.
+inline constexpr std::uint64_t kPrimaryBackupKeptEntries = 1000;
+
 }  // namespace wringer::replication
 
 #endif  // WR_ENGINE_REPLICATION_OPTIONS_H_

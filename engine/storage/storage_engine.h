@@ -82,9 +82,12 @@ class Iterator {
 
 // Fields that an engine does not count stay 0.
 struct EngineStats {
-  std::uint64_t keys = 0;           // live keys; may be an estimate
-  std::uint64_t live_bytes = 0;     // live keys and values; an estimate
-  std::uint64_t disk_bytes = 0;     // files in use, without the journal
+  std::uint64_t keys = 0;        // live keys; may be an estimate
+  std::uint64_t live_bytes = 0;  // live keys and values; an estimate
+  std::uint64_t disk_bytes = 0;  // files in use, without the journal
+  // Files in the engine's directory that hold its current state, or that it
+  // knows it must still remove.
+  std::uint64_t files = 0;
   std::uint64_t bytes_written = 0;  // to files, journal included
   std::uint64_t syncs = 0;
   std::uint64_t checkpoints = 0;

@@ -14,6 +14,7 @@
 #include "engine/base/counted.h"
 #include "reports/report/check_labels.h"
 #include "reports/report/figures.h"
+#include "sim/explain/leak_words.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
@@ -426,6 +427,8 @@ reports::CheckLabels LivenessLabels(Rule rule) {
               "healthy node suspected"};
     case Rule::kNoHalt:
       return {"node stability", "no unexpected halt", "unexpected halt"};
+    case Rule::kNoLeak:
+      return {"resources", "resources released", "leak"};
     case Rule::kLocksEnd:
       return {"lock release", "locks released", "locks not released"};
     case Rule::kMoveEnds:
@@ -581,6 +584,8 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
                               : ": ",
                           halt.Reason());
     }
+    case Rule::kNoLeak:
+      return LeakText(*result.Get<Leak>());
     default:
       return WorkText(run, result);
   }

@@ -27,6 +27,26 @@ struct Finding {
   std::uint64_t transaction = 0;    // likewise; 0: none
 };
 
+// An idle node holds more of something than its data and its settings explain.
+struct Leak {
+  enum class Kind : std::uint8_t {
+    kRequests,
+    kMessages,  // that wait for the disk
+    kLocks,
+    kSnapshots,  // partly received
+    kSessions,
+    kFiles,  // of the storage engine
+    kLogBytes,
+    kFibers,
+    kTimers,
+  };
+  NodeId node;
+  std::uint32_t group = 0;  // 0: the whole node, or its only group
+  Kind kind = Kind::kRequests;
+  std::uint64_t amount = 0;
+  std::uint64_t limit = 0;
+};
+
 // What the oracles of a run did with one rule.
 struct OracleUse {
   bool checked = false;         // they had something to check

@@ -147,6 +147,8 @@ class ViolationList {
     } else if (const UnreadyNode* const unready =
                    violation->Get<UnreadyNode>()) {
       set(end(), unready->node);
+    } else if (const Leak* const leak = violation->Get<Leak>()) {
+      set(end(), leak->node);
     } else if (const Outage* const outage = violation->Get<Outage>()) {
       violation->time = outage->time;
     } else if (Info(violation->rule).kind == RuleKind::kExpectation) {

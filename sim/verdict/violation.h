@@ -57,6 +57,7 @@ struct Defect {
 //   kServes, kSurvives           Unanswered
 //   kNodesRecover, kReadyInTime  UnreadyNode
 //   background work              BackgroundWork
+//   kNoLeak                      Leak
 //   kExpectMarks                 Mark
 //   kBugsAreReached              Mutant
 //   kStepsHappen                 FaultSpec
@@ -67,7 +68,7 @@ struct Defect {
 using Evidence =
     std::variant<std::monostate, CheckEvidence, Finding, Invariant, Halt,
                  Outage, Unanswered, UnreadyNode, BackgroundWork, Defect, Mark,
-                 Mutant, FaultSpec, LedgerEntry>;
+                 Mutant, FaultSpec, LedgerEntry, Leak>;
 
 struct RuleResult {
   Rule rule;

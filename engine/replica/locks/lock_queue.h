@@ -46,6 +46,7 @@ class LockQueue {
   };
 
   bool empty() const { return entries_.empty(); }
+  std::size_t size() const { return entries_.size(); }
   // True if Add would keep the number of transactions within `limit`.
   bool HasRoom(txn::Age age, std::size_t limit) const {
     return entries_.size() < limit || entries_.contains(age);

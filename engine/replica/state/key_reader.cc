@@ -38,6 +38,7 @@ void KeyReader::Submit(ReadJob job) {
   if (job.at_least <= applier_->applied().index) {
     return Begin(std::move(job));
   }
+  job.waits_since = env_->clock->Monotonic();
   auto place = waiting_.end();
   while (place != waiting_.begin() &&
          std::prev(place)->at_least > job.at_least) {
@@ -51,6 +52,19 @@ std::optional<replication::Ticket> KeyReader::DropFurthest(std::size_t most) {
   const replication::Ticket ticket = waiting_.back().ticket;
   waiting_.pop_back();
   return ticket;
+}
+
+// A failover may have lost the entry, and an idle log never reaches its index.
+std::vector<replication::Ticket> KeyReader::DropOverdue(LogIndex last) {
+  constexpr Nanos kMaxWait = 3 * kSecond;  // as in replication::IsAbandoned
+  const Nanos now = env_->clock->Monotonic();
+  std::vector<replication::Ticket> dropped;
+  std::erase_if(waiting_, [&](const ReadJob& job) {
+    if (job.at_least <= last || now - job.waits_since <= kMaxWait) return false;
+    dropped.push_back(job.ticket);
+    return true;
+  });
+  return dropped;
 }
 
 void KeyReader::Begin(ReadJob job) {

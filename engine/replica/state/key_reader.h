@@ -12,6 +12,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "engine/env/env.h"
@@ -44,6 +45,7 @@ struct ReadJob {
   // Set by the reader when it repeats a read: the time of the first attempt, in
   // ms since 1970.
   std::optional<std::int64_t> time{};
+  Nanos waits_since = 0;  // for the log; set by the reader
 };
 
 class KeyReader {
@@ -61,6 +63,10 @@ class KeyReader {
   // If more than `most` reads wait for the log, removes the one that needs the
   // highest index and returns its ticket.
   std::optional<replication::Ticket> DropFurthest(std::size_t most);
+  // Removes the reads that have waited for seconds for an index beyond `last`,
+  // the end of the log, and returns their tickets.
+  std::vector<replication::Ticket> DropOverdue(LogIndex last);
+  std::size_t views() const { return queries_.views(); }
   // Reads the newest version without yielding. False if it is not in memory, is
   // damaged or has expired. A missing key is returned as a tombstone.
   // `found->value` is valid until the next read or write.

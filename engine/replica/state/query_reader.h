@@ -60,6 +60,7 @@ class QueryReader final : private env::TimerTarget {
   void Submit(QueryJob job);
   // Drops all views.
   void Stop();
+  std::size_t views() const { return views_.size(); }
 
  private:
   using View = std::shared_ptr<const storage::ReadView>;

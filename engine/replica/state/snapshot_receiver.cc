@@ -35,9 +35,22 @@ void SnapshotReceiver::Submit(SnapshotWrite part) {
 
 void SnapshotReceiver::Run() {
   while (!stopped_) {
-    const absl::Status status = Store(parts_.Pop());
+    const SnapshotWrite part = parts_.Pop();
+    storing_ = true;
+    const absl::Status status = Store(part);
+    storing_ = false;
+    last_part_at_ = env_->clock->Monotonic();
     if (!status.ok()) return host_->OnStateFailed(status);
   }
+}
+
+void SnapshotReceiver::DropAbandoned() {
+  if (!arriving_.has_value() || storing_) return;
+  // The applier would refuse a stale snapshot, so it is not worth a long wait.
+  const bool stale =
+      !arriving_->diverged && arriving_->at <= applier_->applied();
+  const Nanos silence = env_->clock->Monotonic() - last_part_at_;
+  if (silence >= (stale ? kSecond : kAbandonedAfter)) arriving_.reset();
 }
 
 absl::Status SnapshotReceiver::Store(const SnapshotWrite& part) {
@@ -46,6 +59,7 @@ absl::Status SnapshotReceiver::Store(const SnapshotWrite& part) {
     arriving_.reset();  // the engine allows only one Replacement at a time
     arriving_.emplace(Arriving{
         .at = part.at,
+        .diverged = part.diverged,
         .stored = 0,
         .reader =
             SnapshotReader(part.at, options_.limits.snapshot_record_bytes),

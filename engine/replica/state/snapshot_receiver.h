@@ -24,6 +24,9 @@ namespace wringer::replica {
 
 class SnapshotReceiver {
  public:
+  // By then the sender has released its read view, and cannot continue.
+  static constexpr Nanos kAbandonedAfter = 60 * kSecond;
+
   SnapshotReceiver(const ReplicaOptions& options, env::Env* env,
                    storage::StorageEngine* engine, Applier* applier,
                    Host* host);
@@ -37,6 +40,11 @@ class SnapshotReceiver {
   // damaged, does not follow the part before it, or does not fit on the disk.
   // Then the model gets SnapshotInstalled with ok = false.
   void Submit(replication::SnapshotWrite part);
+  // Frees an incomplete snapshot whose parts have stopped coming, for example
+  // because a new leader sends entries instead. A later part is refused. Does
+  // not yield.
+  void DropAbandoned();
+  bool receiving() const { return arriving_.has_value(); }
   void Stop() { stopped_ = true; }
 
   // Bytes of snapshots stored since the boot. If a transfer restarts, bytes
@@ -47,6 +55,7 @@ class SnapshotReceiver {
  private:
   struct Arriving {
     LogPosition at;
+    bool diverged = false;
     std::uint64_t stored = 0;
     SnapshotReader reader;
     std::unique_ptr<storage::Replacement> contents;
@@ -66,6 +75,8 @@ class SnapshotReceiver {
   Applier* const applier_;
   Host* const host_;
   bool stopped_ = false;
+  bool storing_ = false;
+  Nanos last_part_at_ = 0;  // when the last part had been stored
   env::Mailbox<replication::SnapshotWrite> parts_;
   std::optional<Arriving> arriving_;
   storage::WriteBatch run_;  // a member to reuse its memory

@@ -17,9 +17,6 @@ using wire::ReadLevelKind;
 using wire::WriteLevel;
 using wire::WriteLevelKind;
 
-// Entries kept in the log after a checkpoint, for slow backups.
-constexpr std::uint64_t kKeptEntries = 1000;
-
 std::string EncodeMeta(const ClusterView& view, bool forgot) {
   std::string bytes;
   Writer w(&bytes);
@@ -142,8 +139,8 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
       // Drop no entries while a snapshot is being installed: if this log has
       // diverged, the snapshot may end before this checkpoint.
       if (self.intake_.installing()) return;
-      const LogIndex index =
-          DropIndex(in, kKeptEntries, self.log_.last().index, &self.progress_);
+      const LogIndex index = DropIndex(in, kPrimaryBackupKeptEntries,
+                                       self.log_.last().index, &self.progress_);
       if (index <= self.log_.base().index) return;
       const LogPosition upto{self.log_.TermAt(index), index};
       self.log_.DropPrefix(upto);

@@ -105,6 +105,7 @@ void Raft::Step(const Input& input, Ready& ready) {
     void operator()(const StoreScanDone&) const {}
   };
   std::visit(Dispatch{*this, ready}, input.body);
+  if (!questions_.empty()) DropOldQuestions(ready);
   UpdateStatus();
 }
 

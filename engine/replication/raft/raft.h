@@ -231,6 +231,7 @@ class Raft : public Replicator {
   void OnReadDone(const ReadDone& done, Ready& ready);
   void AskForCommit(LogIndex index, Ready& ready);
   void AskLeader(Ticket ticket, wire::ReadLevel level, Ready& ready);
+  void DropOldQuestions(Ready& ready);
   void OnReadIndexRequest(NodeId from, const ReadIndexRequest& request,
                           Ready& ready);
   void OnReadIndexReply(const ReadIndexReply& reply, Ready& ready);

@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/replication/raft/raft.h"
 
 namespace wringer::replication::raft {
@@ -170,10 +171,20 @@ void Raft::AskLeader(Ticket ticket, ReadLevel level, Ready& ready) {
   }
   questions_.push_back({++question_id_, now_.monotonic, ticket, level});
   Send(status_.leader, {term_, ReadIndexRequest{question_id_}}, {}, ready);
-  // Questions or answers may be lost, so limit the queue. The oldest reads are
-  // refused, and their clients retry.
+}
+
+// Questions or answers may be lost, so limit the length and the age of the
+// queue. The oldest reads are refused, and their clients retry. No timer is
+// needed: a follower gets heartbeats, or else its election timer fires.
+void Raft::DropOldQuestions(Ready& ready) {
   constexpr std::size_t kMaxQuestions = 1024;
-  if (questions_.size() > kMaxQuestions) {
+  constexpr Nanos kMaxAge = 3 * kSecond;  // as in IsAbandoned
+  const auto too_old = [this] {
+    return now_.monotonic - questions_.front().asked_at > kMaxAge &&
+           !WR_PLANTED(kRaftKeepsLostReads);
+  };
+  while (!questions_.empty() &&
+         (questions_.size() > kMaxQuestions || too_old())) {
     Refuse(questions_.front().ticket, Outcome::kUnavailable, ready);
     questions_.pop_front();
   }

@@ -244,10 +244,12 @@ SequenceNumber LsmEngine::durable_sequence() const {
 
 EngineStats LsmEngine::stats() const {
   EngineStats stats;
+  stats.files = 1 + doubtful_.size() + unremoved_.size();  // with the manifest
   for (const std::vector<RunRef>& runs : state_->tables->levels) {
     for (const RunRef& run : runs) {
       stats.keys += run->entries;
       stats.disk_bytes += run->bytes;
+      stats.files += run->tables.size();
     }
   }
   stats.live_bytes = stats.disk_bytes;

@@ -154,6 +154,9 @@ class LsmEngine : public StorageEngine {
   // effect after a crash, so its tables stay until the manifest is rewritten.
   // If the manifest has a torn end, the tables that it does not list stay too.
   std::vector<std::uint64_t> doubtful_;
+  // Dead tables whose removal has failed. They are retried when the removal of
+  // another one succeeds.
+  std::vector<std::uint64_t> unremoved_;
   // Set when a write does background work (MakeRoom) and finds the disk full.
   // Writes try that work again only when this many memtables wait for a flush.
   std::size_t patience_ = 0;

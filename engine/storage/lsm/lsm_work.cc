@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/lsm/lsm_engine.h"
 
@@ -180,8 +181,14 @@ void LsmEngine::RemoveDead() {
   for (std::size_t i = 0; i < kRemovalsPerStep && !space_->dead.empty(); ++i) {
     const std::uint64_t number = *space_->dead.begin();
     space_->dead.erase(space_->dead.begin());
-    // If this fails, the file takes space until the next boot.
-    space_->files->Remove(space_->PathOf(number)).IgnoreError();
+    if (WR_PLANTED(kLsmKeepsDeadTables)) continue;
+    const absl::Status removed = space_->files->Remove(space_->PathOf(number));
+    if (!removed.ok() && !absl::IsNotFound(removed)) {
+      unremoved_.push_back(number);
+    } else if (!unremoved_.empty()) {  // the disk works again
+      space_->dead.insert(unremoved_.begin(), unremoved_.end());
+      unremoved_.clear();
+    }
   }
 }
 

@@ -303,10 +303,7 @@ absl::Status MemoryEngine::Publish(const CheckpointHeader& header,
           absl::StrCat("checkpoint=", header.number,
                        " of sequence=", header.sequence.value()));
   }
-  if (former > 0) {
-    // If this fails, the file takes space until the next boot.
-    env_->files->Remove(PathOf(CheckpointFileName(former))).IgnoreError();
-  }
+  if (former > 0) RemoveFile(PathOf(CheckpointFileName(former)));
   journal_.DropBefore(covers);
   return absl::OkStatus();
 }
@@ -317,7 +314,16 @@ void MemoryEngine::Abandon() {
   const std::string temporary = progress_->temporary;
   const bool published = checkpoint_.number == progress_->header.number;
   progress_.reset();
-  if (!published) env_->files->Remove(temporary).IgnoreError();
+  if (!published) RemoveFile(temporary);
+}
+
+void MemoryEngine::RemoveFile(std::string path) {
+  unremoved_.push_back(std::move(path));
+  for (std::string& one : std::exchange(unremoved_, {})) {
+    const absl::Status removed = env_->files->Remove(one);
+    if (removed.ok() || absl::IsNotFound(removed)) continue;
+    unremoved_.push_back(std::move(one));
+  }
 }
 
 std::unique_ptr<Replacement> MemoryEngine::Replace() {
@@ -337,7 +343,7 @@ absl::Status MemoryEngine::ReplaceBy(std::shared_ptr<Table> table,
       PathOf(CheckpointFileName(header.number) + ".tmp");
   const absl::Status written = WriteImage(header, temporary, *table);
   if (!written.ok()) {
-    env_->files->Remove(temporary).IgnoreError();
+    RemoveFile(temporary);
     return written;
   }
   const absl::Status published = Publish(header, temporary, journal_.end());
@@ -399,6 +405,7 @@ absl::StatusOr<Verified> MemoryEngine::Verify(std::uint64_t budget) {
 EngineStats MemoryEngine::stats() const {
   EngineStats stats;
   stats.keys = table_->keys();
+  stats.files = 1 + unremoved_.size();
   stats.live_bytes = table_->live_bytes();
   stats.bytes_written = checkpoint_bytes_written_;
   stats.syncs = checkpoint_syncs_;

@@ -22,6 +22,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -89,6 +90,8 @@ class MemoryEngine : public StorageEngine {
   absl::Status Publish(const CheckpointHeader& header,
                        const std::string& temporary, Lsn covers);
   void Abandon();
+  // Also removes the files whose removal has failed before.
+  void RemoveFile(std::string path);
 
   bool Traced() const { return env_->trace->on(env::Component::kStorage); }
   void Trace(Slice word, Slice detail) const {
@@ -109,6 +112,7 @@ class MemoryEngine : public StorageEngine {
   env::Mutex checkpoint_mutex_;
   std::unique_ptr<Progress> progress_;
   CheckpointHeader checkpoint_;  // the newest durable one; number 0: none
+  std::vector<std::string> unremoved_;
   std::uint64_t next_number_ = 1;
   std::uint64_t bytes_since_checkpoint_ = 0;
 

@@ -114,6 +114,8 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
 
   // ---- for debugging and oracles ----
   std::vector<FiberInfo> fibers() const { return fibers_.List(); }  // by id
+  // Armed timers and the other events of this incarnation.
+  std::size_t pending_events() const { return world_->CountEventsOf(*this); }
   // The first kDefectsMax calls that arrived after Fence(), as text. Empty
   // unless the engine has a bug.
   const std::vector<std::string>& defects() const { return defects_; }

@@ -7,7 +7,7 @@ wringer_compile_fast(tests_node_cluster)
 
 wringer_test(
   engine_replica_test
-  SOURCES batch_test.cc config_group_test.cc expiry_test.cc purge_test.cc query_test.cc
+  SOURCES batch_test.cc cleanup_test.cc config_group_test.cc expiry_test.cc purge_test.cc query_test.cc
           replica_test.cc replicated_test.cc upgrade_test.cc
   DEPS engine_config_service tests_node_cluster)
 wringer_test(

@@ -76,5 +76,13 @@ TEST_F(LateAnswerTest, AnEntryThatASnapshotReplacedHasNoResult) {
   EXPECT_EQ(Reply().outcome, Outcome::kUnknown);
 }
 
+TEST_F(LateAnswerTest, ASnapshotEndsTheWaitForAnEntry) {
+  const Ticket own = answers_.Open(kNoNode, {});
+  answers_.AwaitApply({own, kWrite, {}, {}});
+  answers_.FailWaiters();
+  EXPECT_EQ(answers_.Find(own), nullptr);
+  EXPECT_NE(answers_.Find(ticket_), nullptr);  // the model still answers it
+}
+
 }  // namespace
 }  // namespace wringer::replica

@@ -598,5 +598,28 @@ TEST_F(SnapshotTest, AnUnusedSnapshotIsReleased) {
   sender.Stop();
 }
 
+TEST_F(SnapshotTest, AnIncompleteSnapshotIsReleased) {
+  auto from = NewReplica();
+  Fill(*from, 5);
+  const Stream stream = ReadAll(*from, 1000);
+  for (const bool catches_up : {false, true}) {
+    auto to = NewReplica();
+    SnapshotReceiver receiver(to->options_, node_.env(), &to->engine,
+                              &to->applier, &to->host);
+    receiver.Start();
+    SubmitPart(&receiver, stream, 0);
+    if (catches_up) Fill(*to, 5);
+    node_.Wait(2 * kSecond);
+    receiver.DropAbandoned();
+    EXPECT_EQ(receiver.receiving(), !catches_up);
+    node_.Wait(SnapshotReceiver::kAbandonedAfter);
+    receiver.DropAbandoned();
+    EXPECT_FALSE(receiver.receiving());
+    SubmitPart(&receiver, stream, 10);
+    EXPECT_EQ(to->host.Steps<replication::SnapshotInstalled>().size(), 1u);
+    receiver.Stop();
+  }
+}
+
 }  // namespace
 }  // namespace wringer::replica

@@ -106,5 +106,28 @@ TEST_F(RaftExecution, AnEntryThatIsNotCommittedDoesNotCount) {
   EXPECT_TRUE(Leads());
 }
 
+class RaftFollower : public RaftByHand {};
+
+TEST_F(RaftFollower, RefusesAReadWhoseReadIndexNeverArrives) {
+  Boot();
+  Keep(Hear(2, 1, raft::Append{}));
+  Submit read;
+  read.ticket = Ticket{7};
+  read.request.read_level.kind = wire::ReadLevelKind::kStrong;
+  ASSERT_TRUE(Said<raft::ReadIndexRequest>(Give(read)));
+  std::string heartbeat;
+  raft::Encode({Term{1}, raft::Append{}}, &heartbeat);
+  const auto replies_at = [&](Nanos time) {
+    Ready ready;
+    model_->Step({{.monotonic = time}, Receive{NodeId{2}, heartbeat}}, ready);
+    return ready.replies;
+  };
+  EXPECT_TRUE(replies_at(2 * kSecond).empty());
+  const std::vector<Reply> replies = replies_at(4 * kSecond);
+  ASSERT_EQ(replies.size(), 1u);
+  EXPECT_EQ(replies[0].ticket, read.ticket);
+  EXPECT_EQ(replies[0].reply.outcome, wire::Outcome::kUnavailable);
+}
+
 }  // namespace
 }  // namespace wringer::replication

@@ -209,5 +209,24 @@ TEST(MemoryEngine, UnsyncedJournalClaimsNothingDurable) {
   EXPECT_EQ(boot.engine().durable_sequence(), Seq(1));
 }
 
+TEST(MemoryEngine, AFailedRemovalIsRepeatedAtTheNextCheckpoint) {
+  FakeDisk disk;
+  EngineBoot boot(&disk, kOptions);
+  bool fails = true;
+  disk.set_hook([&fails](FakeDisk::Op op, const std::string&) {
+    return fails && op == FakeDisk::Op::kRemove
+               ? absl::UnavailableError("I/O error")
+               : absl::OkStatus();
+  });
+  for (std::uint64_t seq = 1; seq <= 3; ++seq) {
+    fails = seq < 3;
+    ASSERT_TRUE(boot.Put("k", "v", seq).ok());
+    boot.Do([](StorageEngine& e) { ASSERT_TRUE(e.Checkpoint().ok()); });
+    EXPECT_EQ(boot.engine().stats().files, seq == 2 ? 2u : 1u);
+  }
+  EXPECT_FALSE(OnlyFile(disk, "checkpoint-").empty());
+  disk.set_hook(nullptr);
+}
+
 }  // namespace
 }  // namespace wringer::storage

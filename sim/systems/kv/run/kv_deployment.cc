@@ -22,6 +22,7 @@
 #include "sim/systems/kv/run/detector_agreement.h"
 #include "sim/systems/kv/run/final_reads.h"
 #include "sim/systems/kv/run/healthy_core.h"
+#include "sim/systems/kv/run/leak_watch.h"
 #include "sim/systems/kv/run/probe_client.h"
 #include "sim/systems/kv/run/recoverability.h"
 #include "sim/systems/kv/run/required_service.h"
@@ -186,6 +187,7 @@ class KvDeployment final : public Deployment,
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<Recoverability> core_;
   std::optional<CurveRecorder> curves_;
+  std::optional<LeakWatch> leaks_;
   std::optional<RestartTimer> restarts_;
   std::optional<DesignRequirement> requirement_;
   bool copies_collected_ = false;
@@ -220,6 +222,7 @@ absl::Status KvDeployment::Create() {
     AddObserver(run_observer);
   core_ = std::make_unique<Recoverability>(&scenario_, cluster_.get());
   curves_.emplace(cluster_.get(), scenario_.expect.lag.max);
+  leaks_.emplace(&scenario_, cluster_.get(), core_.get(), &result_);
   return absl::OkStatus();
 }
 
@@ -286,6 +289,7 @@ void KvDeployment::OnLoadBegins() {
 void KvDeployment::Observe() {
   curves_->Look(world_.now());
   if (restarts_) restarts_->Look();
+  leaks_->Look();
 }
 
 void KvDeployment::AddEngineWork(LoadWork* work) const {
@@ -621,6 +625,7 @@ ProbeClient::Situation KvDeployment::Situation() const {
 }
 
 void KvDeployment::RunFinalChecks() {
+  leaks_->Finish(&loop_);
   CheckPurge();
   if (scenario_.workload.final_reads && result_.liveness.probed && !over() &&
       result_.liveness.unanswered.empty() && result_.converged_after) {

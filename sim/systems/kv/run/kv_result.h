@@ -35,6 +35,8 @@ struct KvResult {
   std::vector<ExpiryRead> expiry_reads;
   // Only in runs with times to live or with cluster.keep_tombstones.
   PurgeResult purge;
+  // Unset unless the cluster became idle and served.
+  std::optional<std::vector<Leak>> leaks;
   // Set only for leaderless models.
   std::optional<CopyCoverage> copies;
   // Statistics of write conflicts, if several leaders accept writes.

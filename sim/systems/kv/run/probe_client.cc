@@ -128,7 +128,7 @@ void ProbeClient::WriteEveryKey(const Situation& situation,
   Cluster* const cluster = situation.cluster;
   std::vector<PlannedOp> puts;
   for (std::uint64_t key = 0; key < cluster->source().key_count(); ++key) {
-    puts.push_back(Plan(Request::kPut, cluster->source().MakeGet(key, {}).key));
+    puts.push_back(Plan(Request::kPut, cluster->source().KeyName(key)));
     puts.back().id = ScriptOpId(kLastWriteIds, key);
   }
   const std::size_t first = history_.size();

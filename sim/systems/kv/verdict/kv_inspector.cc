@@ -129,6 +129,11 @@ void KvInspector::Complete(const Scenario& scenario, const RunResult& result,
     verdict->rules.push_back(
         JudgeConflicts(scenario, result.ledger, *own.conflicts));
   }
+  if (!own.leaks) return;
+  if (own.leaks->empty()) verdict->rules.push_back({Rule::kNoLeak});
+  for (const Leak& leak : *own.leaks) {
+    verdict->rules.push_back({Rule::kNoLeak, RuleStatus::kViolated, {}, leak});
+  }
 }
 
 }  // namespace wringer::sim

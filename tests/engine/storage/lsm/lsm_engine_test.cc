@@ -451,5 +451,27 @@ TEST(LsmEngine, AJournalLargerThanMemoryIsReplayedInParts) {
   }
 }
 
+TEST(LsmEngine, AFailedRemovalIsRepeatedWithTheNextOne) {
+  FakeDisk disk;
+  EngineBoot boot(&disk, LsmOptions(/*journal=*/false));
+  bool fails = true;
+  disk.set_hook([&fails](FakeDisk::Op op, const std::string&) {
+    return fails && op == FakeDisk::Op::kRemove
+               ? absl::UnavailableError("I/O error")
+               : absl::OkStatus();
+  });
+  std::size_t while_failing = 0;
+  for (std::uint64_t seq = 1; seq <= 200; ++seq) {
+    fails = seq <= 100;
+    ASSERT_TRUE(
+        boot.Put("k", std::string(1500, 'v'), seq, Durability::kMemory).ok());
+    WorkOff(&boot);
+    ASSERT_EQ(TablesOn(disk) + 1, boot.engine().stats().files) << seq;
+    if (fails) while_failing = TablesOn(disk);
+  }
+  EXPECT_LT(TablesOn(disk), while_failing / 4);
+  disk.set_hook(nullptr);
+}
+
 }  // namespace
 }  // namespace wringer::storage
