@@ -122,7 +122,11 @@ std::string CommandText(const Command& command, Placement placement) {
 
 // ---- commands ----
 
-absl::Status Directory::Add(const Command& command) {
+absl::Status Directory::Add(Command command) {
+  static_assert(kRowPrefix.size() + kMaxFirstKeyBytes == txn::kMaxKeyBytes);
+  if (command.kind == Command::Kind::kSplit) {
+    command.key.resize(std::min(command.key.size(), kMaxFirstKeyBytes));
+  }
   const std::string futile = Futile(Outcome(), command);
   if (!futile.empty()) return absl::FailedPreconditionError(futile);
   tasks_.push_back({.command = command, .epoch = {}});

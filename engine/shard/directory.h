@@ -41,6 +41,9 @@
 
 namespace wringer::shard {
 
+// A shard's first key is a part of the key of its row in group 1.
+inline constexpr std::size_t kMaxFirstKeyBytes = txn::kMaxKeyBytes - 6;
+
 // How many ranges move at the same time.
 inline constexpr std::size_t kMovesAtOnce = 2;
 
@@ -95,8 +98,9 @@ class Directory {
   Table Outcome() const;
 
   // Queues `command`. Returns kFailedPrecondition, with a reason for users, if
-  // it would have no effect once all earlier tasks are done.
-  absl::Status Add(const Command& command);
+  // it would have no effect once all earlier tasks are done. A split at a key
+  // that is longer than kMaxFirstKeyBytes happens at a prefix of that key.
+  absl::Status Add(Command command);
   // Writes the new owner of the range that moves with `epoch` into the table.
   // Like Finish, does nothing if that was done before.
   void Publish(ShardEpoch epoch);

@@ -100,6 +100,16 @@ TEST(Directory, AReaderGetsWhatWasWritten) {
   }
 }
 
+// Group 1 would refuse a longer key, and so every later change.
+TEST(Directory, ASplitAtTheLongestKeyHasARowThatCanBeStored) {
+  const std::string key(txn::kMaxKeyBytes, 'd');
+  const Directory split = With(kBorn, {Command::Kind::kSplit, key});
+  EXPECT_EQ(split.table().rows().size(), 3u);
+  for (const txn::Op& op : split.ChangeFrom(kBorn, OpId(1)).ops) {
+    EXPECT_LE(op.key.size(), txn::kMaxKeyBytes);
+  }
+}
+
 TEST(Directory, AnUnchangedDirectoryCostsOneRead) {
   Group1 group;
   ASSERT_TRUE(group.Write(kBorn, With(kBorn, {Command::Kind::kSplit, "d"})));

@@ -9,6 +9,7 @@
 #include "engine/replication/factory.h"
 #include "engine/replication/quorum/ring.h"
 #include "engine/server/gateway/request.h"
+#include "engine/shard/directory.h"
 #include "sim/scenario/names.h"
 #include "sim/systems/kv/design/common.h"
 #include "sim/systems/kv/design/design.h"
@@ -95,6 +96,8 @@ std::vector<std::string> FirstKeys(const Scenario& scenario,
   std::vector<std::string> keys;
   for (std::uint64_t i = 0; i < count; ++i) {
     keys.push_back(NameOfKey(scenario.workload, shard::Placement::kRange, i));
+    std::string& key = keys.back();
+    if (key.size() > shard::kMaxFirstKeyBytes) key.resize(key.size() / 2);
   }
   absl::c_sort(keys);
   for (std::uint32_t i = 0; i < shards; ++i) {
