@@ -96,9 +96,9 @@ void Answers::FailAll() {
   }
 }
 
-void Answers::FailWaiters() {
+void Answers::FailWaitersAfter(LogIndex index) {
   ReplyAfterApply waiter;
-  while (waiters_.TakeUpTo(LogIndex(~LogIndex::rep{0}), &waiter)) {
+  while (waiters_.TakeAfter(index, &waiter)) {
     Answer(waiter.ticket, Outcome::kUnknown);
   }
 }

@@ -47,6 +47,7 @@ class Answers {
     return tickets_.Find(ticket);
   }
   std::size_t open() const { return tickets_.size(); }
+  replication::Ticket oldest() const { return tickets_.First(); }
 
   // Answers and closes the ticket. Does nothing if it was answered before.
   void Answer(replication::Ticket ticket, wire::ClientReply reply);
@@ -60,9 +61,10 @@ class Answers {
   // Answers all tickets with kUnknown, or kUnavailable for reads. Call it when
   // this replica will never learn their outcome.
   void FailAll();
-  // Answers the tickets that wait for an entry with kUnknown. Call it when a
-  // replica snapshot has replaced the log: their entries will not be executed.
-  void FailWaiters();
+  // Answers the tickets that wait for an entry after `index` with kUnknown.
+  // Call it when a snapshot or a new leader has removed these entries from the
+  // log.
+  void FailWaitersAfter(LogIndex index);
 
   // Call when the model has appended the request of `ticket` to its log.
   void OnAppended(replication::Ticket ticket, LogPosition at);

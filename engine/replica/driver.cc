@@ -125,6 +125,7 @@ void Driver::CleanUp(Nanos now) {
   parts_->maintenance->WakeIfEngineHasWork();
   if (parts_->applier == nullptr) return;
   lock_waiters_.DropEnded();
+  answers_.FailWaitersAfter(parts_->replicator->status().last.index);
   parts_->snapshot_receiver->DropAbandoned();
   for (const replication::Ticket ticket :
        parts_->reader->DropOverdue(parts_->log->last().index)) {
@@ -134,6 +135,7 @@ void Driver::CleanUp(Nanos now) {
 
 Holdings Driver::holdings() const {
   Holdings held{.requests = answers_.open(),
+                .oldest_request = answers_.oldest().value(),
                 .messages = promises_.held(),
                 .locks = lock_waiters_.size()};
   if (parts_->applier == nullptr) return held;
@@ -459,7 +461,7 @@ void Driver::OnSnapshotInstalled(LogPosition at, bool ok) {
       log.SubmitTruncateSuffix(log.base().index);
     }
     log.SubmitDropPrefix(at);
-    answers_.FailWaiters();
+    answers_.FailWaitersAfter(LogIndex{});
     parts_->observer->OnInstalled(
         {.node = parts_->options.replication.self,
          .incarnation = parts_->outbox->incarnation(),

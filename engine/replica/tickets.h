@@ -96,6 +96,14 @@ class ApplyWaiters {
     waiting_.pop_front();
     return true;
   }
+  // Takes the last reply that waits for an index after `index`. False if there
+  // is none.
+  bool TakeAfter(LogIndex index, replication::ReplyAfterApply* waiter) {
+    if (waiting_.empty() || waiting_.back().at.index <= index) return false;
+    *waiter = std::move(waiting_.back());
+    waiting_.pop_back();
+    return true;
+  }
   bool Contains(LogPosition position) const {
     for (const replication::ReplyAfterApply& waiter : waiting_) {
       if (waiter.at == position) return true;

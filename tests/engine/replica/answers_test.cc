@@ -76,10 +76,12 @@ TEST_F(LateAnswerTest, AnEntryThatASnapshotReplacedHasNoResult) {
   EXPECT_EQ(Reply().outcome, Outcome::kUnknown);
 }
 
-TEST_F(LateAnswerTest, ASnapshotEndsTheWaitForAnEntry) {
+TEST_F(LateAnswerTest, RemovingAnEntryEndsTheWaitForIt) {
   const Ticket own = answers_.Open(kNoNode, {});
   answers_.AwaitApply({own, kWrite, {}, {}});
-  answers_.FailWaiters();
+  answers_.FailWaitersAfter(kWrite.index);
+  EXPECT_NE(answers_.Find(own), nullptr);
+  answers_.FailWaitersAfter(kWrite.index.prev());
   EXPECT_EQ(answers_.Find(own), nullptr);
   EXPECT_NE(answers_.Find(ticket_), nullptr);  // the model still answers it
 }

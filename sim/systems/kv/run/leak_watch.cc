@@ -77,7 +77,7 @@ std::uint64_t FilesIn(const std::string& directory, const DurableImage& disk) {
 
 // Adds the amounts of one replica, whether or not they exceed their limits.
 void AddAmounts(const replica::Replica& replica, SimNode& node,
-                const DurableImage& disk, Leak of, bool requests_may_wait,
+                const DurableImage& disk, Leak of, bool requests_may_be_open,
                 std::vector<Leak>* all) {
   const auto add = [&](Leak::Kind kind, std::uint64_t amount,
                        std::uint64_t limit) {
@@ -86,7 +86,7 @@ void AddAmounts(const replica::Replica& replica, SimNode& node,
   const replica::ReplicaOptions& options = replica.options();
   const replica::Holdings held = replica.holdings();
   add(kRequests, held.requests,
-      requests_may_wait ? options.limits.open_requests : 0);
+      requests_may_be_open ? options.limits.open_requests : 0);
   add(kMessages, held.messages, 0);
   add(kLocks, held.locks, 0);
   add(kSnapshots, held.arriving_snapshots, 0);
@@ -118,7 +118,7 @@ bool LeakWatch::LacksReplica(const replica::Replica& leader) const {
   return copies < DesignOf(scenario_).CopiesOfAKey(scenario_);
 }
 
-std::vector<Leak> LeakWatch::Excess() const {
+std::vector<Leak> LeakWatch::Excess() {
   std::vector<Leak> all;
   for (const auto& node : cluster_.nodes()) {
     if (!node->up() || core_.IsWaived(*node)) continue;
@@ -130,9 +130,16 @@ std::vector<Leak> LeakWatch::Excess() const {
       const replica::ReplicaLimits& limits = replica->options().limits;
       fibers += kFibersEach + limits.read_fibers + limits.query_fibers;
       if (!node->Serves(group) || !core_.IsMember(id, group)) continue;
+      // Idle clients still poll the directory, so some request may always be
+      // open. Requests leak only if the oldest one stays the same.
+      const std::uint64_t oldest = replica->holdings().oldest_request;
+      const bool moves_on =
+          first_oldest_.try_emplace({id, group}, oldest).first->second !=
+          oldest;
       AddAmounts(*replica, *node, disk,
                  {.node = id, .group = cluster_.sharded() ? group.value() : 0},
-                 replica->leads() && LacksReplica(*replica), &all);
+                 moves_on || (replica->leads() && LacksReplica(*replica)),
+                 &all);
     }
     all.push_back({id, 0, kFibers, node->runtime().fibers().size(), fibers});
     all.push_back({id, 0, kTimers, node->runtime().pending_events(),

@@ -9,7 +9,10 @@
 #ifndef WR_SIM_SYSTEMS_KV_RUN_LEAK_WATCH_H_
 #define WR_SIM_SYSTEMS_KV_RUN_LEAK_WATCH_H_
 
+#include <cstdint>
+#include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "sim/harness/run.h"
@@ -38,7 +41,7 @@ class LeakWatch {
  private:
   void Measure();
   // The amounts that exceed their limits now.
-  std::vector<Leak> Excess() const;
+  std::vector<Leak> Excess();
   // True if the group lacks a replica that a request may wait for.
   bool LacksReplica(const replica::Replica& leader) const;
 
@@ -47,6 +50,8 @@ class LeakWatch {
   const Recoverability& core_;
   RunResult& result_;
   std::optional<std::vector<Leak>> suspects_;  // unset before the first look
+  // Holdings::oldest_request of each replica at the first look.
+  std::map<std::pair<NodeId, GroupId>, std::uint64_t> first_oldest_;
   Nanos first_look_ = 0;
   Nanos next_look_ = 0;
 };

@@ -45,8 +45,7 @@
 //             replicas continue without it.
 //   site      One disk call of a node stalls, or the node dies before the call.
 //   cold      A disk call fails, of any kind and on any file: also one that
-//   only
-//             recovery, a compaction, a snapshot or a cache miss makes.
+//             only recovery, a compaction, a snapshot or a cache miss makes.
 //   read-only A file system fails to commit its journal, and turns read-only.
 //   held      The next messages of a node that has reached a mark arrive late.
 //   burst     For a short time, the load is several times as high.
