@@ -210,7 +210,8 @@ std::string Recommendation(const Comparison& comparison) {
       absl::c_all_of(comparison.cells, [&](const ComparedCell& cell) {
         return cell.design == comparison.cells[0].design;
       });
-  if (comparison.best.empty() || one_design) return "";
+  if (comparison.best.empty() || comparison.cells.size() == 1) return "";
+  if (one_design) return "No design to recommend: only the load varies.";
   NamesByText loads;
   for (const ComparedCell& cell : comparison.cells) {
     loads.Add(RecommendationAt(comparison, cell.load), cell.load);

@@ -87,9 +87,10 @@ struct Stream {
   // `op` is an operation, a scan or a transaction.
   template <typename Op>
   void Add(const Op& op, const Interval& steady) {
-    if (op.call_ns < steady.from_ns) return;
-    latency.Add(op, steady.to_ns);
-    answers += op.outcome == Outcome::kOk && op.return_ns < steady.to_ns;
+    // Counting only the calls made in `steady` would lose one latency's worth.
+    answers += op.outcome == Outcome::kOk && op.return_ns > steady.from_ns &&
+               op.return_ns < steady.to_ns;
+    if (op.call_ns >= steady.from_ns) latency.Add(op, steady.to_ns);
   }
 };
 
@@ -226,11 +227,10 @@ Interval SteadyState(const History& history, const Interval& load) {
     drained = std::max(drained, op.return_ns);
   });
   const auto undisturbed = [&](std::int64_t until) {
-    return until < load.to_ns && absl::c_none_of(
-                                     history.faults(),
-                                     [until](const FaultWindow& fault) {
-                                       return fault.start_ns < until;
-                                     });
+    return until < load.to_ns &&
+           absl::c_none_of(history.faults(), [until](const FaultWindow& fault) {
+             return fault.start_ns < until;
+           });
   };
   if (undisturbed(drained) && drained - serving <= 2 * (load.to_ns - drained)) {
     return {drained, load.to_ns};

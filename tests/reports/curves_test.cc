@@ -72,6 +72,17 @@ TEST(Curves, ADeleteOfAMissingKeyIsAWriteInEveryMeasure) {
   EXPECT_EQ(values[std::size_t(Measure::kReadP50)], kNoValue);
 }
 
+TEST(Curves, ThroughputDoesNotDependOnLatency) {
+  for (const std::uint64_t latency : {1u, 15u, 35u}) {
+    Sketch s;
+    for (std::uint64_t at = 2; at < 122; at += 2) s.Put("k", at, at + latency);
+    s.history.Seal();
+    MeasuredValues values{};
+    MeasureHistory(s.history, 0, kEnd, 0, &values);
+    EXPECT_NEAR(double(values[std::size_t(Measure::kThroughput)]), 500, 25);
+  }
+}
+
 TEST(Curves, AnOutageIsAGapInTheLine) {
   const std::string text = TextOf(WithOutage(), WithNodes(0));
   const std::string writes = LineOf(text, "writes");
