@@ -23,4 +23,5 @@ wringer_library(
     sim_design
     sim_kv_scenario
     sim_oracle
-    sim_record)
+    sim_record
+    sim_workload)

@@ -5,6 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/replication/dotted.h"
 #include "reports/history/describe.h"
+#include "sim/systems/kv/workload/script_ids.h"
 
 namespace wringer::sim {
 namespace {
@@ -42,6 +43,7 @@ void KeyStory::OnStoreChanged(Nanos now, const replica::StoreChanged& change) {
     copies_.erase(old);
     return;
   }
+  if (IsProbe(change.held->version.op)) return;
   const Copy copy{change.held->version, change.held->tombstone,
                   ValuesOf(*change.held), now};
   // A boot reports every key again.

@@ -17,19 +17,9 @@
 #include "sim/systems/kv/cluster/cluster.h"
 #include "sim/systems/kv/run/recoverability.h"
 #include "sim/systems/kv/run/run_oracles.h"
+#include "sim/systems/kv/workload/script_ids.h"
 
 namespace wringer::sim {
-
-// Id series for operations that do not come from a workload client. The
-// resulting ids are higher than all ids of workload clients.
-inline constexpr std::uint64_t kPreloadIds = 1;
-inline constexpr std::uint64_t kFinalReadIds = 2;
-inline constexpr std::uint64_t kProbeIds = 3;
-inline constexpr std::uint64_t kQueryIds = 4;
-inline constexpr std::uint64_t kLastWriteIds = 5;
-inline OpId ScriptOpId(std::uint64_t series, std::uint64_t number) {
-  return OpId((series << 40) + number + 1);
-}
 
 class FinalReads {
  public:
