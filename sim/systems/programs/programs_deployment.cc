@@ -718,7 +718,13 @@ void ProgramsDeployment::RunFinalChecks() {
     testbed().result.liveness.final_reads.status =
         FinalReadFacts::Status::kIncomplete;
   }
-  if (restarts_->AwaitStablePrograms()) RecheckNodes();
+  const auto is_unhealthy = [this](NodeId node) {
+    return Up(node) && !health_->WhyUnhealthy(node).empty();
+  };
+  if (restarts_->AwaitStablePrograms() ||
+      std::ranges::any_of(Replicas(), is_unhealthy)) {
+    RecheckNodes();
+  }
 }
 
 // An explicit role needs no reminder.

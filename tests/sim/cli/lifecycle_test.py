@@ -86,6 +86,11 @@ class HealthChecks(images_test.WithImages):
         self.assertIn("db became unhealthy without a fault", run(0, "sleep 3; rm /tmp/stuck"))
         self.assertIn("liveness/not-ready", run(1, "true"))
 
+    def test_a_node_must_still_be_healthy_after_the_final_checks(self):
+        db = guests("db", run=IDLE, ready={"command": "! test -e /tmp/sick", "interval": "500ms", "retries": 2})
+        self.assertIn("liveness/not-ready", self.run_text(1, db + command(">/tmp/sick; sleep 3", node="db")))
+        self.run_text(0, db + command(">/tmp/sick; sleep 3; rm /tmp/sick", node="db"))
+
     def test_the_recovery_after_a_fault_does_not_wait_for_the_interval(self):
         for code, check in (0, "true"), (1, "test $(wc -l < starts) = 1 || sleep 999"):
             self.run_text(code, guests("db", run="echo >> starts; " + IDLE, ready={"command": check, "interval": "30s", "timeout": "1s"}) + CHECK +
