@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <variant>
 
 #include "absl/algorithm/container.h"
 #include "engine/base/status_macros.h"
@@ -159,6 +160,17 @@ bool TestWaivedHalts(const Scenario& scenario, RunOptions options,
   return true;
 }
 
+bool IsSuccessfulExit(const Halt& halt) {
+  const ProcessExit::Code* const code =
+      halt.exit ? std::get_if<ProcessExit::Code>(&halt.exit->status) : nullptr;
+  return code != nullptr && code->value == 0;
+}
+
+// A node whose program has done its work is no longer under test.
+bool HasCompleted(NodeId node, Runner* runner) {
+  return runner->deployment().nodes().IsDriver(node);
+}
+
 class Experiments {
  public:
   Experiments(const Scenario& scenario, const RunOptions& options)
@@ -172,6 +184,7 @@ class Experiments {
       WR_RETURN_IF_ERROR(
           Runner(&scenario_, &control_options_, &plan_).RunControl(0, {}));
     }
+    WR_RETURN_IF_ERROR(TestCompletions());
     // The oracles of a transparent system check why its nodes halt.
     if (result_.end == RunEnd::kCompleted && !TraitsOf(scenario_).transparent &&
         !TestWaivedHalts(scenario_, QuietOptions(options_), plan_, &result_)) {
@@ -193,6 +206,10 @@ class Experiments {
     WR_RETURN_IF_ERROR(runner.Run());
     result_ = std::move(runner.result());
     suspects_ = runner.suspects();
+    for (const Halt& halt : result_.halts) {
+      if (IsSuccessfulExit(halt) && HasCompleted(halt.node, &runner))
+        completions_.push_back(halt);
+    }
     can_overload_ = runner.deployment().workload().patient_client() != nullptr;
     control_options_ = QuietOptions(options_);
     const bool whole =
@@ -217,6 +234,35 @@ class Experiments {
 
   void NoteWallLimit(const RunResult& rerun) {
     if (rerun.end == RunEnd::kWallLimit) result_.end = RunEnd::kWallLimit;
+  }
+
+  // A program that has exited with code 0 after a fault has completed its work
+  // if it also does so without faults. That exit is then no halt. Most jobs are
+  // faster without faults, so a short rerun comes first.
+  absl::Status TestCompletions() {
+    if (completions_.empty()) return absl::OkStatus();
+    const RunOptions quiet = QuietOptions(options_);
+    const Nanos soon = std::max<Nanos>(completions_.back().at, 0) + kSecond;
+    std::vector<std::string> all;
+    for (const FaultSpec& fault : plan_) all.push_back(fault.id);
+    std::set<NodeId> nodes;
+    for (const Halt& halt : completions_) nodes.insert(halt.node);
+    std::set<NodeId> halted = nodes;
+    for (const bool is_short : {true, false}) {
+      if (halted.empty() || result_.end == RunEnd::kWallLimit) break;
+      Runner rerun(&scenario_, &quiet, &plan_);
+      WR_RETURN_IF_ERROR(is_short ? rerun.RunControl(soon, {})
+                                  : rerun.Run(all));
+      NoteWallLimit(rerun.result());
+      std::erase_if(halted,
+                    [&](NodeId node) { return HasCompleted(node, &rerun); });
+    }
+    if (result_.end == RunEnd::kWallLimit) halted.clear();  // nothing is proven
+    std::erase_if(result_.halts, [&](const Halt& halt) {
+      return IsSuccessfulExit(halt) && nodes.contains(halt.node) &&
+             !halted.contains(halt.node);
+    });
+    return absl::OkStatus();
   }
 
   void DecideByWaivers() {
@@ -427,6 +473,7 @@ class Experiments {
   const std::vector<FaultSpec> plan_;
   RunResult result_;
   std::vector<Outage> suspects_;
+  std::vector<Halt> completions_;  // see TestCompletions
   bool can_overload_ = false;
   std::optional<Scenario> control_;
   RunOptions control_options_;

@@ -324,15 +324,20 @@ Halt GuestDeployment::HaltOf(NodeId node, ProcessExit exit) {
           .message_is_last_line = !output.HasCrashMessage(world().now())};
 }
 
-void GuestDeployment::OnExit(const guest::CommandExit& exit) {
-  if (!IsUnexpectedExit(exit)) return;
+Halt GuestDeployment::RecordExit(const guest::CommandExit& exit) {
   const NodeId node = exit.command.node;
   const bool setup = exit.command.role == guest::Command::Role::kSetup;
-  last_exit_ = HaltOf(
+  Halt halt = HaltOf(
       node, {setup ? "`setup`" : "the program", ProcessExit::Code{exit.code}});
-  last_exit_->disk_calls_succeeded = !got_disk_error_.contains(node);
-  AddHalt(*last_exit_);
-  Kill(node, Death::kProcess, {});
+  halt.disk_calls_succeeded = !got_disk_error_.contains(node);
+  AddHalt(halt);
+  return halt;
+}
+
+void GuestDeployment::OnExit(const guest::CommandExit& exit) {
+  if (!IsUnexpectedExit(exit)) return;
+  last_exit_ = RecordExit(exit);
+  Kill(exit.command.node, Death::kProcess, {});
 }
 
 void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {

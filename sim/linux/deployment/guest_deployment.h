@@ -69,6 +69,8 @@ class GuestDeployment : public BlackBox {
   virtual void OnExit(const guest::CommandExit& exit);
   // True if a running server's own command has ended, and no fault asked it to.
   bool IsUnexpectedExit(const guest::CommandExit& exit) const;
+  // Records such an exit as a halt, and returns that. The node stays up.
+  Halt RecordExit(const guest::CommandExit& exit);
   bool IsShuttingDown(NodeId node) const { return terminated_.contains(node); }
   // Call it when a node's program starts again without a restart of the node.
   void ForgetProcess(NodeId node);

@@ -127,7 +127,8 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   void OnRecord(const guest::OutputLine& record);
   void ReadOtherRecords(NodeId node);
   void OnOperation(const guest::OutputLine& line, Slice json);
-  // Returns true if the exit is no halt.
+  void NoteUndeclaredJob(const guest::CommandExit& exit);
+  // Returns true if the node stays up.
   bool TakeProgramExit(const guest::CommandExit& exit);
   bool IsListening(NodeId node, std::uint32_t port) const {
     return guests().IsListening(node, static_cast<std::uint16_t>(port));
@@ -639,6 +640,19 @@ void ProgramsDeployment::OnExit(const guest::CommandExit& exit) {
   }
 }
 
+// A server may also exit with code 0, when a fault makes it give up. So after a
+// fault the exit is a halt, unless a rerun refutes that (experiments.cc).
+void ProgramsDeployment::NoteUndeclaredJob(const guest::CommandExit& exit) {
+  std::string note =
+      NodeName(exit.command.node) + " exited with code 0, and counts as a job";
+  if (testbed().driver->changes() > 0) {
+    RecordExit(exit);
+    note += " only if it also does so without faults";
+  }
+  guest_result().remarks.emplace_back("one-shot", note);
+  testbed().result.caveats.push_back(note);
+}
+
 bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
   const NodeId node = exit.command.node;
   if (exit.command.role != guest::Command::Role::kMain ||
@@ -647,13 +661,8 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
   }
   if (MayComplete(group(node)) && exit.code == 0) {
     finished_jobs_.insert(node);
+    if (!group(node).role) NoteUndeclaredJob(exit);
     if (!group(node).image.empty()) guests().KillCommand(node, exit.command.id);
-    if (!group(node).role) {
-      const std::string note =
-          NodeName(node) + " exited with code 0, and counts as a job";
-      guest_result().remarks.emplace_back("one-shot", note);
-      testbed().result.caveats.push_back(note);
-    }
     return true;
   }
   // A file system that has become read-only needs a restart of the node. The

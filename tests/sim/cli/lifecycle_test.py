@@ -135,6 +135,15 @@ class Stops(images_test.WithImages):
         for exit_code, keys in (1, {}), (0, {"role": "server"}), (0, {"ready": {"says": "once"}}):
             self.assertIn("seed halted", run(1, exit_code, **keys))
 
+    def test_an_exit_after_a_fault_is_a_halt_unless_it_also_happens_without_faults(self):
+        def run(code, first_start):
+            worker = guests("worker", image=self.image(), run=f"test -e /ran && exit 0; >/ran; {first_start}")
+            return self.run_text(code, guests("db", run=IDLE) + worker + command("sleep 3", node="db") +
+                                 faults({"at": "200ms", "do": "crash", "node": "worker", "for": "100ms"}))
+        self.assertIn("worker halted", run(1, IDLE))
+        for seconds in 0.5, 4:
+            self.assertNotIn("halted", run(0, f"sleep {seconds}"))
+
 
 class ProcessOne(images_test.WithImages):
     def test_the_entry_point_adopts_orphans(self):
@@ -159,7 +168,7 @@ while True: connection, peer = listener._accept(); os.write(connection, peer[0].
 
     def test_a_container_resolves_only_while_it_runs(self):
         lookups = "for i in 1 2 3 4 5; do sleep 0.4; getent ahostsv4 api >/dev/null && printf y || printf n; done > /tmp/found"
-        api = guests("api", image=self.image(), run="test -e /data/ran && { sleep 0.4; exit 0; }; >/data/ran; " + IDLE)
+        api = guests("api", image=self.image(), run="test -e /data/ran && { sleep 0.4; exit 0; }; >/data/ran; sleep 1.4")
         self.run_text(0, api + guests("test") + command(lookups, at="0s", name="lookups") + command('grep -x ynynn /tmp/found') +
                       faults({"at": "600ms", "do": "crash", "node": "api", "for": "400ms"}), "--set", "run.length=2s")
 
