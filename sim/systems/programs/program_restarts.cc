@@ -22,7 +22,8 @@ constexpr int kFailuresOfCrashLoop = 3;
 bool ProgramRestarts::OnExit(const guest::CommandExit& exit,
                              const std::string& last_words) {
   const NodeId node = exit.command.node;
-  const RestartPolicy policy = GuestOf(testbed_.scenario, node).restart;
+  const GuestSpec& group = GuestOf(testbed_.scenario, node);
+  const RestartPolicy policy = group.restart;
   if (policy == RestartPolicy::kNo ||
       (policy == RestartPolicy::kOnFailure && exit.code == 0)) {
     return false;
@@ -30,7 +31,8 @@ bool ProgramRestarts::OnExit(const guest::CommandExit& exit,
   Program& program = programs_[node];
   const std::string how = absl::StrCat("exited with code ", exit.code);
   ++program.exits;
-  program.failed = exit.code != 0;
+  // Any other program may be a periodic job.
+  program.failed = exit.code != 0 || group.role == NodeRole::kServer;
   program.last_exit =
       program.failed && !last_words.empty()
           ? absl::StrCat(

@@ -51,7 +51,7 @@ class ProgramRestarts {
     guest::CommandId exited{};
     Nanos restarted_at = 0;
     Nanos delay = 0;
-    bool failed = false;      // the latest exit had a code other than 0
+    bool failed = false;      // the latest exit was a failure
     std::string last_exit{};  // "exited with code 1 after printing: ..."
     std::uint64_t exits = 0;
     // The failures since the number of fault changes reached `fault_changes`.
