@@ -217,6 +217,7 @@ void Liveness::RunUnderPermanentFaults() {
 
 void Liveness::RunHealed() {
   const Nanos last_failures = deployment_.HealFaults();
+  if (testbed_.loop.over()) return;
   facts_.healed = last_restart_ = now();
   healed_ = true;
   RestartNodes();

@@ -134,8 +134,14 @@ ServiceRequirement BlackBox::RequiredService(const FaultState& faults) {
 
 // ---- the end of a run ----
 
+// Runs the world while the subclass reports a fault that outlasts its end, such
+// as a slow shutdown. The recovery time begins only after that.
 Nanos BlackBox::HealFaults() {
   testbed_.driver->HealAll();
+  loop().RunUntil(kNever, [this] {
+    return RequiredService({.now = world().scenario_now()}).waiver !=
+           Waiver::kFaultActive;
+  });
   return world().now();
 }
 

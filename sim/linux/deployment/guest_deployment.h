@@ -72,6 +72,7 @@ class GuestDeployment : public BlackBox {
   // Records such an exit as a halt, and returns that. The node stays up.
   Halt RecordExit(const guest::CommandExit& exit);
   bool IsShuttingDown(NodeId node) const { return terminated_.contains(node); }
+  bool IsAnyNodeShuttingDown() const { return !terminated_.empty(); }
   // Call it when a node's program starts again without a restart of the node.
   void ForgetProcess(NodeId node);
 

@@ -20,7 +20,8 @@ constexpr int kFailuresOfCrashLoop = 3;
 }  // namespace
 
 bool ProgramRestarts::OnExit(const guest::CommandExit& exit,
-                             const std::string& last_words) {
+                             const std::string& last_words,
+                             Nanos last_shutdown) {
   const NodeId node = exit.command.node;
   const GuestSpec& group = GuestOf(testbed_.scenario, node);
   const RestartPolicy policy = group.restart;
@@ -40,7 +41,7 @@ bool ProgramRestarts::OnExit(const guest::CommandExit& exit,
           : how;
   const bool was_stable = exit.at - program.restarted_at >= kStableUptime;
   if (was_stable || !program.failed) program.failures_without_fault = 0;
-  if (program.failed && CountFailure(&program)) {
+  if (program.failed && CountFailure(&program, last_shutdown)) {
     program.in_crash_loop = true;
     return false;
   }
@@ -67,14 +68,16 @@ bool ProgramRestarts::IsWaiting(NodeId node, const Program& program) const {
 
 // A program may fail while it waits for another one, which is still starting or
 // recovering.
-bool ProgramRestarts::CountFailure(Program* program) const {
+bool ProgramRestarts::CountFailure(Program* program,
+                                   Nanos last_shutdown) const {
   FaultDriver& faults = *testbed_.driver;
   if (!faults.started() || !faults.InForce().empty()) return false;
   if (std::exchange(program->fault_changes, faults.changes()) !=
       faults.changes()) {
     program->failures_without_fault = 0;
   }
-  Nanos quiet_since = 0;
+  Nanos quiet_since =
+      std::max<Nanos>(last_shutdown - testbed_.result.load_began, 0);
   for (const LedgerEntry& entry : faults.Audit().entries()) {
     if (entry.fired)
       quiet_since = std::max({quiet_since, entry.fired_at, entry.ended_at});

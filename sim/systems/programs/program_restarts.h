@@ -34,8 +34,10 @@ class ProgramRestarts {
         on_restart_(std::move(on_restart)) {}
 
   // Call it when a node's own program has exited by itself. Returns true if it
-  // will be restarted.
-  bool OnExit(const guest::CommandExit& exit, const std::string& last_words);
+  // will be restarted. `last_shutdown` is the world's latest time at which any
+  // node was shutting down, which may be after the end of its fault.
+  bool OnExit(const guest::CommandExit& exit, const std::string& last_words,
+              Nanos last_shutdown);
   // If the node's program has failed and waits for its restart, returns how:
   // "exited with code 1 after printing: ...". Otherwise returns "".
   std::string PendingFailure(NodeId node) const;
@@ -62,7 +64,7 @@ class ProgramRestarts {
 
   bool IsWaiting(NodeId node, const Program& program) const;
   // Counts a failure. Returns true if the program is in a crash loop.
-  bool CountFailure(Program* program) const;
+  bool CountFailure(Program* program, Nanos last_shutdown) const;
 
   const Testbed& testbed_;
   BlackBox& run_;

@@ -67,6 +67,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   absl::Status Boot() override;
   void OnLoadBegins() override;
   void Observe() override;
+  ServiceRequirement RequiredService(const FaultState& faults) override;
   std::optional<std::string> WhyNotReady(NodeId node) const override;
   void AwaitConvergence() override;
   void RunFinalChecks() override;
@@ -168,6 +169,8 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   std::set<NodeId> listening_;  // on those ports, while no fault is active
   std::uint64_t observed_changes_ = 0;  // FaultDriver::changes at that time
   std::map<NodeId, std::size_t> stops_without_fault_;
+  std::map<NodeId, std::uint64_t> stops_;  // the calls of StopServer
+  Nanos last_shutdown_end_ = 0;
 };
 
 guest::GuestOptions ProgramsDeployment::OptionsForGuests() const {
@@ -452,11 +455,20 @@ void ProgramsDeployment::Observe() {
   }
 }
 
+// A container may go on stopping after its fault has ended, for at most its
+// grace period. The fault counts as active until then.
+ServiceRequirement ProgramsDeployment::RequiredService(
+    const FaultState& faults) {
+  ServiceRequirement required = GuestDeployment::RequiredService(faults);
+  if (IsAnyNodeShuttingDown() && testbed().driver->InForce().empty())
+    required.waiver = Waiver::kFaultActive;
+  return required;
+}
+
 // What a node prints may depend on its role, so a port is the better test. A
 // node that has exited is reported as a halt.
 std::optional<std::string> ProgramsDeployment::WhyNotReady(NodeId node) const {
   if (!Up(node)) return std::nullopt;
-  if (IsShuttingDown(node)) return "is still stopping";
   if (std::string why = restarts_->PendingFailure(node); !why.empty())
     return why;
   if (std::string why = health_->WhyUnhealthy(node); !why.empty()) return why;
@@ -515,6 +527,8 @@ void ProgramsDeployment::StopClient(NodeId client) {
 
 DeathReport ProgramsDeployment::StopServer(Machine* host, Death death,
                                            const PowerLossChoice& choice) {
+  ++stops_[host->id()];
+  if (IsShuttingDown(host->id())) last_shutdown_end_ = world().now();
   said_ready_.erase(host->id());
   ReadOtherRecords(host->id());
   commands_->OnNodeStopped(host->id());
@@ -525,13 +539,12 @@ DeathReport ProgramsDeployment::StopServer(Machine* host, Death death,
 
 void ProgramsDeployment::Terminate(NodeId node) {
   GuestDeployment::Terminate(node);
-  later_.Call(group(node).stop_grace_period,
-              [this, node, stopped = guests().MainCommand(node)] {
-                if (!Up(node) || guests().MainCommand(node) != stopped) return;
-                Log(node, absl::StrCat(kOwnLinePrefix,
-                                       "killed after stop_grace_period"));
-                Kill(node, Death::kProcess, {});
-              });
+  later_.Call(group(node).stop_grace_period, [this, node,
+                                              stops = stops_[node]] {
+    if (!Up(node) || stops_[node] != stops) return;
+    Log(node, absl::StrCat(kOwnLinePrefix, "killed after stop_grace_period"));
+    Kill(node, Death::kProcess, {});
+  });
 }
 
 std::string ProgramsDeployment::Recreate(NodeId node, bool keep_root) {
@@ -669,7 +682,9 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
   // fault that has caused this makes one when it ends.
   if ((DiskOwner(node).disk().read_only() &&
        testbed().driver->InForce().empty()) ||
-      !restarts_->OnExit(exit, output(node).LastWords(world().now()))) {
+      !restarts_->OnExit(
+          exit, output(node).LastWords(world().now()),
+          IsAnyNodeShuttingDown() ? world().now() : last_shutdown_end_)) {
     return false;
   }
   said_ready_.erase(node);

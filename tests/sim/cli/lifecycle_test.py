@@ -122,6 +122,24 @@ class Stops(images_test.WithImages):
             self.stop(0, "exec sh /files/server.sh", flush="3", fault=fault)
             self.stop(1, "exec sh /files/server.sh", flush="11", fault=fault)
 
+    def test_the_recovery_time_begins_when_the_shutdown_has_ended(self):
+        def run(code, start):
+            server = f"test -e /ran && sleep {start}; >/ran; trap 'sleep 70; exit 0' TERM; echo is up; sleep 999 & wait"
+            return self.run_text(code, guests("app", image=self.image(), run=server, ready={"log": "is up"}, stop_grace_period="2min") + CHECK +
+                                 faults({"at": "500ms", "do": "shutdown", "node": "app", "for": "100ms"}))
+        run(0, 0)
+        self.assertIn("liveness/slow-start", run(1, 5))
+
+    def test_failures_during_a_slow_shutdown_are_no_crash_loop(self):
+        app = guests("app", image=self.image(), run="trap 'sleep 8; exit 0' TERM; sleep 999 & wait")
+        user = guests("user", run="sleep 1; test $(date +%S) -lt 8 && exit 1; " + IDLE, restart="always")
+        self.run_text(0, app + user + CHECK + faults({"at": "500ms", "do": "shutdown", "node": "app", "for": "100ms"}))
+
+    def test_the_grace_period_also_ends_a_program_that_was_waiting_for_its_restart(self):
+        app = guests("app", image=self.image(), run="test -e /ran && exec sleep 999; >/ran; sleep 0.45; exit 1", restart="always", stop_grace_period="1s")
+        self.assertIn("killed after stop_grace_period",
+                      self.run_text(0, app + CHECK + faults({"at": "500ms", "do": "shutdown", "node": "app", "for": "100ms"}), "--log", "node"))
+
     def test_a_kill_follows_after_the_grace_period(self):
         self.stop(1, "exec sh /files/server.sh", flush="11")
         self.stop(0, "exec sh /files/server.sh", flush="11", stop_grace_period="12s")
