@@ -107,7 +107,7 @@ class RootPlanner {
     folders_.clear();  // the mount may hide some
   }
   void Attach(int mount, const std::string& path, bool read_only) {
-    struct stat status{};
+    struct stat status {};
     ::fstat(mount, &status);
     Add(S_ISDIR(status.st_mode) ? Kind::kFolder : Kind::kMountPoint, path);
     steps_.push_back({Kind::kAttach, path, "", mount});
@@ -422,9 +422,11 @@ std::vector<RootStep> PlanContainerRoot(const Container& container, int layer,
   }
   PlanDevices(&plan);
   PlanProc(&plan);
+  // As in Docker, a mount at a path such as /etc/hosts replaces that file.
+  const StringSet mount_points = MountPointsOf(container);
   for (const auto& [path, text] : files) {
     if (path != "/etc/passwd" && path != "/etc/group" &&
-        path != "/etc/nsswitch.conf") {
+        path != "/etc/nsswitch.conf" && !mount_points.contains(path)) {
       plan.Add(Kind::kReplacement, path, text);
     }
   }

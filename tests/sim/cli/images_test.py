@@ -180,6 +180,13 @@ echo "<$(id -un) $(stat -c %U /data)>"; setpriv --reuid=0 id || echo "<stays app
         self.assertIn("from a directory from a file from a directory", said)
         self.assertIn("Read-only file system", said)
 
+    def test_a_mount_replaces_a_generated_file(self):
+        self.write("own", "own\n")
+        text = guests("db", image=self.image(), volumes=["./own:/etc/hosts"], mounts=["own:/etc/resolv.conf"],
+                      run='echo "<"$(cat /etc/hosts /etc/resolv.conf /etc/hostname)">"; ' + IDLE)
+        said = self.output(text + faults({"at": "500ms", "do": "crash", "node": "db", "for": "100ms"}))
+        self.assertGreaterEqual(said.count("<own own db>"), 2)
+
     def test_missing_mount_points_are_created_in_read_only_mounts(self):
         os.makedirs(self.path("app/src"))
         self.write("app/src/main", "main\n")
