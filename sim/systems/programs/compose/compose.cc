@@ -159,7 +159,8 @@ class ComposeConverter {
       absl::StrAppend(&toml, "#   ", line, "\n");
     absl::StrAppend(&toml, "format = 1\nsystem = \"programs\"\nname   = ",
                     settings::Quoted(ProjectName()),
-                    "\nrun    = { length = \"10s\", settle = \"10s\" }\n");
+                    "\nrun    = { length = \"10s\", settle = ",
+                    QuotedDuration(settle_), " }\n");
     if (!source_.start_date.empty()) {
       absl::StrAppend(
           &toml, "start_date = ", settings::Quoted(source_.start_date), "\n");
@@ -632,6 +633,7 @@ class ComposeConverter {
       absl::StrAppend(&keys, ", retries = ",
                       std::min(retries, std::int64_t{kMaxHealthRetries}));
     }
+    settle_ = std::max(settle_, DurationOr(check, "start_period", settle_));
     Set("ready", absl::StrCat("{ ", keys, " }"));
   }
 
@@ -645,6 +647,8 @@ class ComposeConverter {
   StringMap<StringSet> awaited_;  // see AwaitedBy
   StringSet networks_;
   StringSet written_;  // see FindWrittenSources
+  // A restart may take as long as any health check allows for a start.
+  absl::Duration settle_ = absl::Seconds(10);
 };
 
 }  // namespace

@@ -128,6 +128,20 @@ TEST(Compose, AServiceWaitsOnlyForWhatItsConditionsName) {
   EXPECT_EQ(groups[3].depends_on, Texts{});
 }
 
+TEST(Compose, TheRecoveryTimeCoversTheLongestStartPeriod) {
+  const auto settle = [](Slice start_period) {
+    const ComposeScenario converted = Convert(absl::StrCat(
+        R"("a": {"image": "a", "healthcheck": {"test": ["CMD", "up"], "start_period": ")",
+        start_period, R"("}},
+           "b": {"image": "a", "healthcheck": {"test": ["CMD", "up"], "start_period": "5s"}})"));
+    return ParseScenario(converted.toml, "compose.toml")
+        .scenario.value()
+        .run.settle;
+  };
+  EXPECT_EQ(settle("1m30s"), 90 * kSecond);
+  EXPECT_EQ(settle("2s"), 10 * kSecond);
+}
+
 TEST(Compose, SignalsAreWrittenAsDockerAcceptsThem) {
   for (const Slice name : {"SIGQUIT", "quit", "3"})
     EXPECT_EQ(ParseSignal(name), 3) << name;
