@@ -62,7 +62,12 @@ class FairWorld {
 
  private:
   Nanos now() const { return testbed_.world.scenario_now(); }
-  bool faults_remain() const { return !driver_.InForce().empty(); }
+  // A node that has halted counts too. It prolongs the recovery time.
+  bool faults_remain() const {
+    return !driver_.InForce().empty() ||
+           required_.recovery_time >
+               deployment_.recovery_policy().recovery_time;
+  }
 
   void Begin() {
     driver_.Freeze();
