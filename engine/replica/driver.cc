@@ -129,6 +129,8 @@ void Driver::CleanUp(Nanos now) {
   parts_->snapshot_receiver->DropAbandoned();
   for (const replication::Ticket ticket :
        parts_->reader->DropOverdue(parts_->log->last().index)) {
+    // So late a response would only make the client try this replica again.
+    if (OpenRequest* open = answers_.Find(ticket)) open->from = kNoNode;
     answers_.Answer(ticket, Outcome::kUnavailable);
   }
 }

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <deque>
+#include <memory>
 
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
@@ -314,6 +316,7 @@ class SnapshotTest : public ApplierTest {
       stream.bytes += parts[0].bytes;
       last = parts[0].last;
     }
+    node_.Wait(121 * kSecond);  // until the sender has no timer left
     sender.Stop();
     return stream;
   }
@@ -602,10 +605,15 @@ TEST_F(SnapshotTest, AnIncompleteSnapshotIsReleased) {
   auto from = NewReplica();
   Fill(*from, 5);
   const Stream stream = ReadAll(*from, 1000);
+  // Time passes only while some event is pending.
+  node_.Run([this] { node_.env()->fibers->Sleep(3600 * kSecond); }, 0);
+  // Their timers and fibers live until the end of the test.
+  std::vector<std::unique_ptr<Replica>> replicas;
+  std::deque<SnapshotReceiver> receivers;
   for (const bool catches_up : {false, true}) {
-    auto to = NewReplica();
-    SnapshotReceiver receiver(to->options_, node_.env(), &to->engine,
-                              &to->applier, &to->host);
+    Replica* const to = replicas.emplace_back(NewReplica()).get();
+    SnapshotReceiver& receiver = receivers.emplace_back(
+        to->options_, node_.env(), &to->engine, &to->applier, &to->host);
     receiver.Start();
     SubmitPart(&receiver, stream, 0);
     if (catches_up) Fill(*to, 5);
