@@ -545,7 +545,11 @@ bool OutlivesItsCause(const Outage& outage, const Scenario& scenario,
   Nanos calm = outage.time.from_ns;
   const LoadCurve load(&scenario.workload);
   for (Nanos at = calm; at < end; at = load.NextChange(at)) {
-    if (load.InBurst(at)) calm = load.NextChange(at);
+    if (!load.InBurst(at)) continue;
+    // A burst explains no more time than its requests take at the usual rate.
+    const Nanos until = std::min(load.NextChange(at), end);
+    const Nanos work = (until - at) / 1'000'000 * Nanos(load.At(at));  // ppm
+    calm = std::min(until, calm + work);
   }
   for (const LedgerEntry& entry : ledger.entries()) {
     for (const Nanos change : {entry.fired_at, entry.ended_at}) {

@@ -88,6 +88,7 @@ class KvDeployment final : public Deployment,
   void BeginFairWorld(std::uint32_t calls_per_second) override {
     fair_ = true;
     cluster_->StopSupervisor();
+    if (!clients_started_) cluster_->StartClients(world_.scenario_now());
     cluster_->BeginFairLoad(calls_per_second);
   }
   void AdaptControlRun(Nanos time, Scenario* control,
@@ -191,8 +192,10 @@ class KvDeployment final : public Deployment,
   std::optional<RestartTimer> restarts_;
   std::optional<DesignRequirement> requirement_;
   bool copies_collected_ = false;
+  bool clients_started_ = false;
   bool fair_ = false;
-  Nanos last_failures_ = 0;  // until then, healed faults may halt a node
+  bool checks_done_ = false;  // only the last writes follow
+  Nanos last_failures_ = 0;   // until then, healed faults may halt a node
   std::vector<std::uint64_t> unread_;  // keys whose final read failed
 };
 
@@ -287,6 +290,7 @@ void KvDeployment::OnLoadBegins() {
 }
 
 void KvDeployment::Observe() {
+  if (checks_done_) return;
   curves_->Look(world_.now());
   if (restarts_) restarts_->Look();
   leaks_->Look();
@@ -309,6 +313,7 @@ void KvDeployment::AddEngineWork(LoadWork* work) const {
 void KvDeployment::Start() {
   AwaitReady(world_.now() + kBootLimit);
   if (world_.scenario_now() < scenario_.run.length && !over()) {
+    clients_started_ = true;
     cluster_->StartClients(world_.scenario_now());
   }
 }
@@ -627,10 +632,14 @@ ProbeClient::Situation KvDeployment::Situation() const {
 void KvDeployment::RunFinalChecks() {
   leaks_->Finish(&loop_);
   CheckPurge();
-  if (scenario_.workload.final_reads && result_.liveness.probed && !over() &&
-      result_.liveness.unanswered.empty() && result_.converged_after) {
-    prober_.WriteEveryKey(Situation(), &result_.liveness);
+  if (!scenario_.workload.final_reads || options_.measures_usage || over() ||
+      !result_.converged_after || !result_.liveness.probed ||
+      !result_.liveness.unanswered.empty()) {
+    return;
   }
+  checks_done_ = true;
+  prober_.WriteEveryKey(Situation(), &result_.liveness);
+  loop_.RunFor(kSecond, [this] { return core_->CoreAgrees(); });
 }
 
 // Lets the replicas purge the tombstones that are left.

@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
+#include "engine/design/engine_cost.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/run/kv_result.h"
 
@@ -43,16 +44,16 @@ std::uint64_t LogBytes(const replica::ReplicaOptions& options,
 // Segments are removed only at a checkpoint, and a crash or a disk error may
 // put that off until the next one. reserve_bytes() covers both intervals with
 // the headers of their records.
-std::uint64_t MaxLogBytes(const replica::Replica& replica,
+std::uint64_t MaxLogBytes(const Scenario& scenario,
+                          const replica::Replica& replica,
                           std::uint64_t free_bytes) {
   const replica::ReplicaOptions& options = replica.options();
   const wal::WalOptions& wal = options.log.wal;
   std::uint64_t bytes =
       options.reserve_bytes() + 2 * (wal.segment + wal.prefill);
   if (!replica.capabilities().has_log) {
-    // The LSM engine shortens its journal when it flushes a memtable.
-    const bool lsm = options.engine.engine == "lsm";
-    return bytes + (lsm ? 4 * options.engine.lsm.memtable_bytes : 0);
+    // An engine with a write buffer shortens its journal when it flushes that.
+    return bytes + 4 * settings::CostOf(Kv(scenario).storage).buffer_bytes;
   }
   const std::uint64_t last = replica.log().last().index.value();
   const std::uint64_t kept = options.replication.model == "raft"
@@ -76,9 +77,9 @@ std::uint64_t FilesIn(const std::string& directory, const DurableImage& disk) {
 }
 
 // Adds the amounts of one replica, whether or not they exceed their limits.
-void AddAmounts(const replica::Replica& replica, SimNode& node,
-                const DurableImage& disk, Leak of, bool requests_may_be_open,
-                std::vector<Leak>* all) {
+void AddAmounts(const Scenario& scenario, const replica::Replica& replica,
+                SimNode& node, const DurableImage& disk, Leak of,
+                bool requests_may_be_open, std::vector<Leak>* all) {
   const auto add = [&](Leak::Kind kind, std::uint64_t amount,
                        std::uint64_t limit) {
     all->push_back({of.node, of.group, kind, amount, limit});
@@ -92,7 +93,7 @@ void AddAmounts(const replica::Replica& replica, SimNode& node,
   add(kSnapshots, held.arriving_snapshots, 0);
   add(kSessions, replica.Inspect().sessions, options.sessions.max_sessions);
   add(kLogBytes, LogBytes(options, disk),
-      MaxLogBytes(replica, node.disk().free_bytes()));
+      MaxLogBytes(scenario, replica, node.disk().free_bytes()));
   // EngineStats::files omits those that read views and running work hold. One
   // more may be left from a failed attempt to replace a file.
   const std::uint64_t files = replica.engine_stats().files;
@@ -136,7 +137,7 @@ std::vector<Leak> LeakWatch::Excess() {
       const bool moves_on =
           first_oldest_.try_emplace({id, group}, oldest).first->second !=
           oldest;
-      AddAmounts(*replica, *node, disk,
+      AddAmounts(scenario_, *replica, *node, disk,
                  {.node = id, .group = cluster_.sharded() ? group.value() : 0},
                  moves_on || (replica->leads() && LacksReplica(*replica)),
                  &all);

@@ -597,10 +597,10 @@ void DrawSiteStrikes(Draw draw, Scenario* s) {
 void DrawColdErrors(Draw draw, Scenario* s) {
   if (!draw.Percent(15)) return;
   // The node recovers from its disk, and may then need a snapshot.
+  const Nanos down = draw.LogUniform(5 * kMillisecond, 600 * kMillisecond);
   FaultSpec restart =
       Fault("cold-restart",
-            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPowerLoss,
-            draw.LogUniform(5 * kMillisecond, 600 * kMillisecond));
+            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPowerLoss, down);
   restart.nodes = {Target::Node(NodeId(draw.Count(1, s->cluster.nodes)))};
   restart.trigger.kind = FaultTrigger::Kind::kEvent;
   restart.trigger.event = FaultEvent::kWriteAcked;
