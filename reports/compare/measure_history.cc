@@ -227,10 +227,11 @@ Interval SteadyState(const History& history, const Interval& load) {
     drained = std::max(drained, op.return_ns);
   });
   const auto undisturbed = [&](std::int64_t until) {
-    return until < load.to_ns &&
-           absl::c_none_of(history.faults(), [until](const FaultWindow& fault) {
-             return fault.start_ns < until;
-           });
+    return until < load.to_ns && absl::c_none_of(
+                                     history.faults(),
+                                     [until](const FaultWindow& fault) {
+                                       return fault.start_ns < until;
+                                     });
   };
   if (undisturbed(drained) && drained - serving <= 2 * (load.to_ns - drained)) {
     return {drained, load.to_ns};

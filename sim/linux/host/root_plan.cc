@@ -107,7 +107,7 @@ class RootPlanner {
     folders_.clear();  // the mount may hide some
   }
   void Attach(int mount, const std::string& path, bool read_only) {
-    struct stat status {};
+    struct stat status{};
     ::fstat(mount, &status);
     Add(S_ISDIR(status.st_mode) ? Kind::kFolder : Kind::kMountPoint, path);
     steps_.push_back({Kind::kAttach, path, "", mount});

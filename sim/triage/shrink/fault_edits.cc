@@ -48,9 +48,7 @@ constexpr Edit kParameterEdits[] = {
     [](FaultSpec* f) { f->reads = 1; },
     [](FaultSpec* f) { f->sticky = false; },
     [](FaultSpec* f) { f->snapshot = false; },
-    [](FaultSpec* f) {
-      f->bits = CountRange{1, 1};
-    },
+    [](FaultSpec* f) { f->bits = CountRange{1, 1}; },
     [](FaultSpec* f) { f->factor = std::max(2u, f->factor / 2); },
     [](FaultSpec* f) { f->on.read = false; },
     [](FaultSpec* f) { f->on.write = false; },

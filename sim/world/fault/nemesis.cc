@@ -338,7 +338,7 @@ class Nemesis {
   static IoCalls OneCall(const IoCalls& allowed, RandomStream* random) {
     std::array<bool IoCalls::*, 7> calls{};
     std::size_t count = 0;
-    for (bool IoCalls::*call :
+    for (bool IoCalls::* call :
          {&IoCalls::read, &IoCalls::write, &IoCalls::sync, &IoCalls::names,
           &IoCalls::journal, &IoCalls::write_back, &IoCalls::lookup}) {
       if (allowed.*call) calls[count++] = call;

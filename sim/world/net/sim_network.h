@@ -257,8 +257,8 @@ class SimNetwork {
   void MaybeCorrupt(Link& link, std::uint64_t ordinal, std::string* bytes);
   bool ChanceWithFaults(Link& link, Draw draw, std::uint64_t ordinal,
                         std::uint32_t base_ppm,
-                        std::uint32_t LinkWorsening::*added,
-                        std::uint64_t LinkFaultEffect::*count);
+                        std::uint32_t LinkWorsening::* added,
+                        std::uint64_t LinkFaultEffect::* count);
 
   Message* Launch(Link& link, std::string&& bytes, Nanos departs, Nanos travel,
                   bool ahead = false);

@@ -632,9 +632,8 @@ ProbeClient::Situation KvDeployment::Situation() const {
 void KvDeployment::RunFinalChecks() {
   leaks_->Finish(&loop_);
   CheckPurge();
-  if (!scenario_.workload.final_reads || options_.measures_usage || over() ||
-      !result_.converged_after || !result_.liveness.probed ||
-      !result_.liveness.unanswered.empty()) {
+  if (!scenario_.workload.final_reads || over() || !result_.converged_after ||
+      !result_.liveness.probed || !result_.liveness.unanswered.empty()) {
     return;
   }
   checks_done_ = true;
