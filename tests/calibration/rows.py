@@ -270,7 +270,7 @@ def copy_seconds(design):
         "workload.clients=16", "workload.keys.count=10000", "workload.values=1000B",
         "workload.preload=true", "workload.pace=closed 100ms",
         'faults.timeline=[{at="900ms", do="wipe", node="n2", for="100ms"}]')
-    return [metric(designs, "convergence_time", 1e9)[design]]
+    return [metric(designs, "catch_up_time", 1e9)[design]]
 
 
 def uncached_reads():
@@ -347,7 +347,7 @@ ROWS = [
         lambda: copy_seconds(0)),
     Row("The same with 256 KiB of read-ahead", "40 requests of 2.2 ms", [0.09],
         lambda: copy_seconds(1),
-        miss="The read-ahead grows gradually in each table, and the time includes the receiver's work"),
+        miss="The read-ahead grows gradually in each table, and the time includes reconnecting and the receiver's work"),
     Row("Uncached reads/s of 16 clients, on a disk with 16 channels",
         "16 ÷ (0.8 ms + a round trip)", [16_000 / (0.8 + ROUND_TRIP_MS)], uncached_reads),
     Row("CPU time in µs of a read in SQLite, beyond the memory engine",

@@ -245,7 +245,7 @@ TEST(Choice, IsMadeForEachLoad) {
             "Recommended with clients 10: lsm, by write_p99. Recommended with "
             "clients 20: btree, by write_p99.");
   for (ComparedCell& cell : c.cells) cell.design = "";
-  EXPECT_EQ(Recommendation(c), "") << "a load is no design to take";
+  EXPECT_EQ(Recommendation(c), "No design to recommend: only the load varies.");
 }
 
 TEST(Bottleneck, IsInTheFirstLayerThatIsSaturated) {

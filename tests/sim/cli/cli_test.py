@@ -85,7 +85,7 @@ class Expectations(unittest.TestCase):
                        'workload.timeout="900us"')
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         self.assertIn("worst at", done.stdout)
-        self.assertIn("expectation/availability", done.stdout)
+        self.assertIn("✗ availability too low", done.stdout)
 
     def test_latency(self):
         code, out = self.verdict('latency.p50="20ms"', 'latency.max="10s"')
@@ -148,7 +148,7 @@ class ExitCodes(unittest.TestCase):
                 ("gallery/lww-clock-skew", "was lost: no replica kept it"),
                 ("mutants/single_counts_unsynced_self", "was lost: the leader did not keep it"),
                 ("gallery/async-failover", "was lost: the next leader did not have it"),
-                ("mutants/raft_transfer_never_ends", "though enough nodes were available"),
+                ("mutants/raft_transfer_never_ends", "in a rerun with fast machines"),
                 ("mutants/dots_forget_context", "1 value reappeared"),
                 ("mutants/client_not_leader_is_failure", "whose write had failed"),
                 ("mutants/lease_on_wall_clock", "holds one for more than a year")):

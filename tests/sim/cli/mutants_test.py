@@ -69,9 +69,11 @@ class ClassicBugs(unittest.TestCase):
                 hit = first_hit(path)
                 self.assertIsNotNone(hit, f"none of {test_util.SEEDS} seeds shows the bug")
                 seed = ("--seed", hit)
-                # The default rules find the bug, without help from [expect].
+                # The default rules find the bug, unless it only makes the system slow.
+                with open(path, encoding="utf-8") as file:
+                    needs_limit = 'violation = "expectation/' in file.read()
                 code, plain = verdict(path, *seed, "--no-expect")
-                self.assertEqual(code, 1, plain)
+                self.assertEqual(code, 0 if needs_limit else 1, plain)
                 code, clean = verdict(path, *seed, "--set", "mutants=[]")
                 # The expected violation does not appear, and there is no
                 # other.

@@ -103,7 +103,7 @@ TEST(Library, TrueTimeNeverGoesBack) {
 TEST(Library, ASystemWithoutChecksDoesNotPass) {
   const auto idle = [](Node& node) { node.Receive(); };
   EXPECT_TRUE(Says(Simulation("s").Servers(1, idle).FirstFailure(3, kShort),
-                   "inconclusive"));
+                   "nothing was tested"));
 }
 
 // Reads `value` from an echo server, and never writes.

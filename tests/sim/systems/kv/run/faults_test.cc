@@ -18,6 +18,8 @@ Scenario With(FaultSpec fault) {
   Scenario scenario = Small();
   scenario.run.length = 2 * kSecond;
   scenario.run.limits.events = 200'000;
+  // The workload's strong reads need this if the model is "quorum".
+  Kv(scenario).replication.quorum.versions = VersionScheme::kAbd;
   scenario.faults.timeline = {std::move(fault)};
   return scenario;
 }
