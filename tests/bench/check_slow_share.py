@@ -7,7 +7,7 @@ Such a run is no failure, so only their share shows that recovery has become slo
 import json
 import sys
 
-USUAL_SHARE = 0.05  # measured: see README.md in this directory
+USUAL_SHARE = 0.04  # measured: see README.md in this directory
 MARGIN = 5  # runs, so that a short sweep does not fail by chance
 
 with open(sys.argv[1], encoding="utf-8") as file:
