@@ -134,7 +134,12 @@ class Timeline {
       chosen.push_back(OneOf(&draw_, left));
       std::erase(left, chosen.back());
     }
-    return Fill(chosen, service_clock);
+    const bool errors = draw_.Percent(kErrorsAndRestartsPercent[mix_]) &&
+                        IsPossible(Action::kIoError);
+    if (errors) chosen.back() = Action::kIoError;
+    Fill(chosen, service_clock);
+    if (errors) AddRestartsAfterErrors();
+    return std::move(faults_);
   }
 
   std::vector<FaultSpec> WithAllActions() && {
@@ -143,7 +148,8 @@ class Timeline {
     // So that every campaign has network faults which have an effect.
     links_to_clients_ = s_.workload.clients > 0 &&
                         (servers_.size() == 1 || input_.seed % 2 == 0);
-    return Fill(all, /*service_clock=*/true);
+    Fill(all, /*service_clock=*/true);
+    return std::move(faults_);
   }
 
  private:
@@ -189,7 +195,7 @@ class Timeline {
     return draw->LogUniform(scale_ / divisors.low, scale_ / divisors.high);
   }
 
-  std::vector<FaultSpec> Fill(std::vector<Action> actions, bool service_clock) {
+  void Fill(std::vector<Action> actions, bool service_clock) {
     for (std::int64_t left = DrawCount(); left > 0; --left) {
       FaultDraws draws = NextDraws();
       const Action action = draws.main.Percent(kCrashPercent[mix_])
@@ -206,7 +212,21 @@ class Timeline {
       return a.trigger.from.value_or(a.trigger.at) <
              b.trigger.from.value_or(b.trigger.at);
     });
-    return std::move(faults_);
+  }
+
+  // A failed call may damage a file, which the next compaction would repair.
+  void AddRestartsAfterErrors() {
+    for (std::size_t i = 0, count = faults_.size(); i < count; ++i) {
+      if (faults_[i].kind != FaultKind::kIoError) continue;
+      FaultDraws draws = NextDraws();
+      FaultTrigger trigger;
+      trigger.kind = FaultTrigger::Kind::kFault;
+      trigger.fault = faults_[i].id;
+      trigger.after =
+          draws.main.LogUniform(scale_ / kRestartDelayDivisors.low,
+                                scale_ / kRestartDelayDivisors.high);
+      Add(Action::kCrash, trigger, &draws);
+    }
   }
 
   void AddCrashesAtOneSite() {
@@ -386,7 +406,7 @@ class Timeline {
         if (draw->Percent(kLoseAllPercent)) fault->keep = 0;
         break;
       case Action::kIoError:
-        fault->on = {.sync = true};
+        fault->on = {.write = sign < 0, .sync = sign > 0};
         break;
       case Action::kIoHang:
         fault->on = RandomIoHang{}.on;

@@ -39,7 +39,7 @@ struct Bounds {
 enum class Action : std::uint8_t {
   kCrash,
   kPowerLoss,
-  kIoError,  // of the call of its site, or else of the next sync
+  kIoError,  // of the call of its site, or else of the next write or sync
   kPause,
   kIsolation,
   kHoldIn,
@@ -97,6 +97,9 @@ inline constexpr ByMix<std::uint32_t> kDelayPercent = {{50,       50,       80, 
 inline constexpr ByMix<Bounds> kDelayMicros = {{{100, 100'000}, {100, 200'000}, {5'000, 200'000}, {5'000, 200'000}}};
 // A crashed node stays down for at most the load divided by this. Raft; single.
 inline constexpr ByMix<std::int64_t> kMaxDowntimeDivisor =  {{4,        4,        30,       30}};
+// Runs with I/O errors, after each of which its node restarts. Four bugs in
+// docs/reference/bugs-found.md need that. A single node restarts often anyway.
+inline constexpr ByMix<std::uint32_t> kErrorsAndRestartsPercent = {{30,   30,       0,        0}};
 // Runs whose faults are timed by the service clock. Single: 2 of 14 runs of
 // etcd starved with it, and 5 of 10 without. Guess for clusters: the trial had
 // no such clock, and some bugs need a fault during an election.
@@ -130,6 +133,8 @@ inline constexpr ActionInMixes kActions[] = {
 // second; the same for the delay that a link gets. Raft.
 inline constexpr Bounds kDurationDivisors = {500, 4};
 inline constexpr Bounds kLinkDelayDivisors = {2000, 40};
+// The same for the time from an I/O error to the restart. Guess.
+inline constexpr Bounds kRestartDelayDivisors = {50, 4};
 // Some runs of a cluster have a few long faults, so that nodes fall far behind,
 // and crashes at only one site, so that no earlier step of the catch-up hides
 // it. tests/bench/search: they hit several bugs that the dense runs missed.

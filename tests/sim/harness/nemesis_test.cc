@@ -206,6 +206,14 @@ TEST(FaultGenerator, FirstSeedsUseOneRestartThenAllFaultsButIoErrors) {
   }
 }
 
+bool FollowsAnotherFault(const FaultSpec& fault) {
+  return !fault.trigger.fault.empty();
+}
+
+std::ptrdiff_t CountIndependent(const Faults& faults) {
+  return std::ssize(faults) - absl::c_count_if(faults, FollowsAnotherFault);
+}
+
 TEST(FaultGenerator, NarrowRunsHaveManyShortFaultsOrAFewLongOnes) {
   const Subject subject(3);
   std::uint64_t dense_runs = 0;
@@ -218,7 +226,7 @@ TEST(FaultGenerator, NarrowRunsHaveManyShortFaultsOrAFewLongOnes) {
     });
     dense_runs += is_dense;
     EXPECT_GE(faults.size(), is_dense ? 3u * 7 : 4u);
-    EXPECT_LE(faults.size(), 3u * 42 + 2);  // with the two restarts
+    EXPECT_LE(CountIndependent(faults), 3 * 42 + 2);  // with the two restarts
     subsets.insert(KindsIn(faults));
   }
   EXPECT_GT(dense_runs, kSeeds / 3);
@@ -227,12 +235,35 @@ TEST(FaultGenerator, NarrowRunsHaveManyShortFaultsOrAFewLongOnes) {
   EXPECT_TRUE(subsets.contains({K::kPartition, K::kLink})) << "no restart";
 }
 
+TEST(FaultGenerator, SomeClusterRunsRestartANodeAfterEachOfItsIoErrors) {
+  const Subject subject(3);
+  std::uint64_t runs = 0;
+  std::set<bool> timed_errors_hit_writes;
+  for (std::uint64_t seed = kFirstSeed; seed < kFirstSeed + kSeeds; ++seed) {
+    std::set<std::string> errors, followed;
+    for (const FaultSpec& fault : subject.Of(seed, "narrow")) {
+      if (FollowsAnotherFault(fault)) {
+        EXPECT_EQ(fault.kind, K::kCrash);
+        followed.insert(fault.trigger.fault);
+      }
+      if (fault.kind != K::kIoError) continue;
+      errors.insert(fault.id);
+      if (!IsAtSite(fault)) timed_errors_hit_writes.insert(fault.on.write);
+    }
+    EXPECT_TRUE(followed.empty() || followed == errors) << seed;
+    runs += !followed.empty();
+  }
+  EXPECT_GT(runs, kSeeds / 6);
+  EXPECT_LT(runs, kSeeds / 2);
+  EXPECT_EQ(timed_errors_hit_writes.size(), 2u);
+}
+
 TEST(FaultGenerator, LongerRunsGetMoreFaultsUpToALimit) {
   const auto count = [](Nanos length) {
-    return Subject(3, length).Of(kFirstSeed, "narrow").size();
+    return CountIndependent(Subject(3, length).Of(kFirstSeed, "narrow"));
   };
   EXPECT_GT(count(120 * kSecond), 3 * count(30 * kSecond));
-  EXPECT_LE(count(86'400 * kSecond), 1002u);
+  EXPECT_LE(count(86'400 * kSecond), 1002);
 }
 
 TEST(FaultGenerator, GeneratesOnlyFaultKindsThatTheSystemSupports) {
@@ -262,7 +293,9 @@ TEST(FaultGenerator, SkipsWipesAndNetworkFaultsOnALoneNode) {
 }
 
 TEST(FaultGenerator, SingleNodeGetsMoreSyscallTriggersThanACluster) {
-  const std::int64_t cluster = PercentOf(Subject(3).OfMany("narrow"), IsAtSite);
+  Faults faults = Subject(3).OfMany("narrow");
+  std::erase_if(faults, FollowsAnotherFault);
+  const std::int64_t cluster = PercentOf(faults, IsAtSite);
   EXPECT_GT(cluster, 45);
   EXPECT_LT(cluster, 55);
   EXPECT_GT(PercentOf(Subject(1).OfMany("single"), IsAtSite), 80);
