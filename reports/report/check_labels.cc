@@ -58,6 +58,10 @@ CheckLabels CheckLabelsOf(const CheckResult& check) {
   if (!check.findings.empty() && check.findings[0].kind == "late-convergence") {
     return {"convergence", name, "did not converge in time"};
   }
+  if (!check.findings.empty() && check.findings[0].kind == "stale-read" &&
+      check.id == "lost-acks") {
+    return {"durability", name, "acknowledged writes missed"};
+  }
   if (!check.findings.empty() &&
       absl::c_linear_search(kCollections, Slice(name))) {
     for (const auto& [kind, failure] : kCollectionFailures) {

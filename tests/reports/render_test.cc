@@ -55,6 +55,10 @@ TEST(CheckLabels, FailureLabelComesFromTheFirstFinding) {
   EXPECT_EQ(CheckLabelsOf(check).violated, "did not converge in time");
   check.findings[0].kind = "divergence";
   EXPECT_EQ(CheckLabelsOf(check).violated, "replicas differ");
+
+  check.id = "lost-acks";
+  check.findings[0].kind = "stale-read";
+  EXPECT_EQ(CheckLabelsOf(check).violated, "acknowledged writes missed");
 }
 
 TEST(Render, CheckResultLinesMatchGoldenText) {
