@@ -286,7 +286,7 @@ std::string FingerprintOf(const Signature& signature) {
 }
 
 std::string FailureName(const Signature& signature) {
-  return absl::StrCat(signature.rule.substr(signature.rule.find('/') + 1), "-",
+  return absl::StrCat(signature.rule.substr(signature.rule.rfind('/') + 1), "-",
                       FingerprintOf(signature));
 }
 

@@ -206,7 +206,13 @@ absl::StatusOr<std::vector<std::string>> KeepFailure(
       return absl::FailedPreconditionError(
           absl::StrCat("its scenario \"", path,
                        "\" is not here; run `keep` in the directory in which "
-                       "the failure was found"));
+                       "the failure was found, or choose a file with -o"));
+    }
+    // The capsule may come from anybody, together with its scenario.
+    for (const std::string& part : {KeptDirectoryOf(path), own}) {
+      if (!request.output.empty() || !fs::is_symlink(part, error)) continue;
+      return absl::FailedPreconditionError(absl::StrCat(
+          "\"", part, "\" is a symbolic link; choose a file with -o"));
     }
     files[request.output.empty() ? own : request.output].push_back(
         fs::path(path).filename().string());

@@ -48,7 +48,9 @@ std::optional<std::filesystem::path> LinkInFinding(
   for (const std::filesystem::path& parent : {directory, directory / "nodes"}) {
     for (const auto& entry :
          std::filesystem::directory_iterator(parent, error)) {
-      if (entry.is_symlink(error)) return entry.path();
+      if (entry.is_symlink(error) ||
+          (entry.is_regular_file(error) && entry.hard_link_count(error) > 1))
+        return entry.path();
     }
   }
   return std::nullopt;
@@ -171,7 +173,7 @@ class ShrinkCommand {
                           ? LinkInFinding(InputDirectory())
                           : std::nullopt;
     if (link) {
-      PrintError(absl::StrCat("the saved failure has a symbolic link, \"",
+      PrintError(absl::StrCat("the saved failure has a link, \"",
                               link->string(), "\""),
                  "delete the link, or write the result elsewhere with -o");
       return false;

@@ -89,10 +89,14 @@ class Links(WithCanary):
         (root / f".host{self.host}/new").mkdir(parents=True)
         self.assertIn("Read-only file system", self.attempt(bundle + guests("db", folders=["/opt/new"], run=IDLE)))
 
-    def test_shrink_does_not_write_through_links_in_a_saved_failure(self):
+    def saved_failure(self):
         scenario = self.write("s.toml", HEAD + guests("db", run="echo new > file; " + FAIL) + CHECK)
         test_util.wringer("run", scenario, "--reruns", "0", "--out", self.path("out"), cwd=self.folder)
         saved, = pathlib.Path(self.path("out/latest/findings")).iterdir()
+        return saved
+
+    def test_shrink_does_not_write_through_links_in_a_saved_failure(self):
+        saved = self.saved_failure()
         for index, name in enumerate(["min.toml", "trace.txt", "report.html", "nodes", "nodes/db", "nodes/db.log"]):
             with self.subTest(name=name):
                 copy = shutil.copytree(saved, pathlib.Path(self.path(f"copy{index}")))
@@ -100,7 +104,25 @@ class Links(WithCanary):
                 (copy / name).symlink_to(self.host / "file" if "." in name else self.host)
                 done = test_util.wringer("shrink", str(copy), cwd=self.folder)
                 self.assertEqual(done.returncode, 2, done.stdout)
-                self.assertIn("symbolic link", done.stderr)
+                self.assertIn("has a link", done.stderr)
+        os.link(saved / "trace.txt", self.path("other name"))
+        self.assertIn("has a link", test_util.wringer("shrink", str(saved), cwd=self.folder).stderr)
+
+    def test_keep_writes_only_into_the_directory_kept(self):
+        saved, kept = self.saved_failure(), pathlib.Path(self.path("kept"))
+
+        def keep():
+            return test_util.wringer("keep", str(saved), cwd=self.folder)
+        kept.symlink_to(self.host)
+        self.assertIn("symbolic link", keep().stderr)
+        kept.unlink()
+        kept.mkdir()
+        (kept / f"{saved.name}.toml").symlink_to(self.host / "new")
+        self.assertIn("symbolic link", keep().stderr)
+        capsule = saved / "capsule.toml"
+        capsule.write_text(capsule.read_text().replace('"safety/always"', '"safety/../host/new"'))
+        self.assertEqual(keep().returncode, 0)
+        self.assertEqual(len(list(kept.glob("new-*.toml"))), 1)
 
     def test_replay_file_does_not_leak_hashes_of_unexposed_host_files(self):
         os.mkdir(self.path("given"))
