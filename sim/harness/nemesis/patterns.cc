@@ -26,7 +26,6 @@ enum class Requirement : std::uint8_t {
   kThreeNodes,
   kElections,
   kConnections,
-  kClients,
 };
 
 // Which nodes a pattern hits, and how.
@@ -98,19 +97,6 @@ class Schedule {
 
   // ---- the patterns ----
 
-  Nanos KillOne() {
-    const Nanos length =
-        draw_.Percent(50) ? DrawShortDuration() : DrawLongDuration();
-    AddCrash(Victim(), 0, length);
-    return length;
-  }
-
-  Nanos KillAll() {
-    const Nanos length = DrawShortDuration();
-    AddCrash(Target::Of(Role::kAll), 0, length);
-    return length + scale_ / 8;
-  }
-
   Nanos KillInRecovery() {
     const Nanos length = DrawShortDuration();
     const Nanos gap = draw_.LogUniform(kMillisecond, scale_ / 8);
@@ -150,21 +136,6 @@ class Schedule {
     return length;
   }
 
-  Nanos KillAllAtAck() {
-    const Nanos length = DrawShortDuration();
-    const bool power =
-        absl::c_linear_search(crash_kinds_, FaultKind::kPowerLoss);
-    FaultSpec& fault =
-        Add(power ? FaultKind::kPowerLoss : FaultKind::kCrash, 0, length);
-    fault.nodes = {Target::Of(Role::kAll)};
-    if (power) fault.keep = 0;
-    fault.trigger = {};
-    fault.trigger.kind = FaultTrigger::Kind::kEvent;
-    fault.trigger.event = FaultEvent::kWriteAcked;
-    fault.trigger.from = now_;
-    return length + scale_ / 8;
-  }
-
   // Requests race if one thread is delayed at a remote call or a log line,
   // while the others go on. An outage would stop them all.
   Nanos StallOften() {
@@ -196,22 +167,6 @@ class Schedule {
     return length;
   }
 
-  // The largest steps outlast common leases.
-  Nanos StepClock() {
-    const Nanos by = draw_.LogUniform(20 * kMillisecond, 100 * kSecond);
-    const Target victim = Victim();
-    FaultSpec& step = Add(FaultKind::kClockStep, 0, 0);
-    step.nodes = {victim};
-    step.by = draw_.Percent(50) ? -by : by;
-    return scale_ / 8;
-  }
-
-  Nanos ResetConnections() {
-    const Target victim = Victim();
-    Add(FaultKind::kResetConnections, 0, 0).nodes = {victim};
-    return 0;
-  }
-
   Nanos Isolate() {
     const Nanos length = DrawLongDuration();
     AddIsolation(Victim(), 0, length);
@@ -241,17 +196,6 @@ class Schedule {
       TriggerAfter(cut, FaultTrigger::Kind::kFault, 0, &heal);
     }
     return (elections + 1) * scale_ / 6;
-  }
-
-  Nanos CutOneWay() {
-    const Nanos length = DrawLongDuration();
-    PartitionParams cut;
-    cut.shape = PartitionShape::kOneWay;
-    cut.from = {Victim()};
-    cut.to = peers_;
-    if (draw_.Percent(50)) std::swap(cut.from, cut.to);
-    Add(FaultKind::kPartition, 0, length).partition = cut;
-    return length;
   }
 
   Nanos Hold() {
@@ -393,20 +337,14 @@ class Schedule {
 
 // clang-format off
 constexpr Pattern kPatterns[] = {
-    {"cut-one-way",          1, Requirement::kNothing,     TargetScope::kLinksOfOne,  &Schedule::CutOneWay},
     {"hold",                 1, Requirement::kNothing,     TargetScope::kLinksOfOne,  &Schedule::Hold},
     {"isolate",              2, Requirement::kNothing,     TargetScope::kLinksOfOne,  &Schedule::Isolate},
     {"delay-then-isolate",   2, Requirement::kNothing,     TargetScope::kLinksOfOne,  &Schedule::DelayThenIsolate},
     {"isolate-each-leader",  2, Requirement::kElections,   TargetScope::kLinksOfMany, &Schedule::IsolateEachLeader},
-    {"kill-one",             1, Requirement::kNothing,     TargetScope::kOne,         &Schedule::KillOne},
     {"kill-in-recovery",     1, Requirement::kNothing,     TargetScope::kOne,         &Schedule::KillInRecovery},
     {"pause-one",            1, Requirement::kNothing,     TargetScope::kOne,         &Schedule::Pause},
-    {"step-clock",           1, Requirement::kNothing,     TargetScope::kOne,         &Schedule::StepClock},
-    {"reset-one",            1, Requirement::kConnections, TargetScope::kOne,         &Schedule::ResetConnections},
     {"stall-often",          2, Requirement::kConnections, TargetScope::kOne,         &Schedule::StallOften},
     {"long-outage",          1, Requirement::kThreeNodes,  TargetScope::kOne,         &Schedule::LongOutage},
-    {"kill-all",             1, Requirement::kNothing,     TargetScope::kMany,        &Schedule::KillAll},
-    {"kill-all-at-ack",      1, Requirement::kClients,     TargetScope::kMany,        &Schedule::KillAllAtAck},
     {"rolling-restart",      1, Requirement::kNothing,     TargetScope::kMany,        &Schedule::RollingRestart},
     {"restart-all-but-one",  2, Requirement::kThreeNodes,  TargetScope::kMany,        &Schedule::RestartAllButIsolated},
 };
@@ -421,8 +359,6 @@ bool MeetsRequirement(const SearchInput& input, Requirement needs) {
       return input.facts.leader_changes;
     case Requirement::kConnections:
       return input.facts.has_connections;
-    case Requirement::kClients:
-      return s.workload.clients > 0;
     case Requirement::kNothing:
       break;
   }

@@ -201,7 +201,7 @@ TEST(FaultGenerator, FirstSeedsUseOneRestartThenAllFaultsButIoErrors) {
   EXPECT_EQ(KindsIn(broad), (std::set{K::kCrash, K::kPowerLoss, K::kPause,
                                       K::kPartition, K::kLink}));
   for (std::uint64_t seed = 1; seed <= kLastProbe; ++seed) {
-    EXPECT_EQ(subject.Of(seed, "kill-all"), subject.Of(seed));
+    EXPECT_EQ(subject.Of(seed, "isolate"), subject.Of(seed));
     EXPECT_LT(LastProbeFor(seed), seed);
   }
 }
