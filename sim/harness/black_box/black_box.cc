@@ -187,8 +187,9 @@ absl::Status BlackBox::Report() {
   RunResult& result = testbed_.result;
   result.history.final_state().healed_ns = result.liveness.clients_stopped;
   if (testbed_.has_short_ending() && !clients_.empty())
-    result.caveats.push_back(
-        "a short ending, which does not measure the recovery");
+    result.caveats.push_back(absl::StrCat(
+        "a short ending, which does not measure the recovery",
+        result.liveness.node_loss.required.empty() ? "" : " or stop any node"));
   if (IsStarved(result)) result.caveats.emplace_back(kStarvedText);
   return absl::OkStatus();
 }

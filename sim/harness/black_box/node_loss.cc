@@ -34,20 +34,23 @@ bool BlackBox::AllNodesAreReady() const {
   });
 }
 
-// Nothing shows when the node has caught up again, so it gets the whole
-// recovery time.
+// The node is only paused, because a restart could cure a replica that has
+// never rejoined, before the loss of the next node shows that. It is killed if
+// the others keep waiting for it. Nothing shows when it has caught up again, so
+// it gets the whole recovery time.
 std::optional<UnservedRequest> BlackBox::TestServiceWithout(NodeId node) {
   const RecoveryPolicy policy = recovery_policy();
-  const bool crashes = MayCrash(node);
+  // As in RequiredService, a request may first wait for the silent node.
+  const Nanos time = policy.recovery_time + scenario().workload.timeout;
   node_lost_until_ = kNever;
+  Pause(node);
+  std::optional<UnservedRequest> unserved =
+      workload().TestServiceWithout(node, time);
+  const bool crashes = unserved && MayCrash(node) && !loop().over();
   if (crashes) {
     Kill(node, CrashType::kProcess, {});
-  } else {
-    Pause(node);
+    unserved = workload().TestServiceWithout(node, time);
   }
-  // As in RequiredService, a request may first wait for the silent node.
-  std::optional<UnservedRequest> unserved = workload().TestServiceWithout(
-      node, policy.recovery_time + scenario().workload.timeout);
   if (loop().over()) return std::nullopt;
   node_lost_until_ = world().now();
   if (crashes) {

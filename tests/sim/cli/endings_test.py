@@ -44,6 +44,10 @@ class NodeLoss(Runs):
     def test_node_loss_check_fails_for_a_primary_without_failover(self):
         self.assertEqual(self.status(1, self.BACKUPS, "variant=reconnects", 'expect.tolerates_loss_of=["n1"]'), ["violated"])
 
+    def test_node_loss_check_does_not_cure_the_lost_backup_in_any_order(self):
+        for order in '["n2", "n3"]', '["n3", "n2"]':
+            self.assertEqual(self.status(1, self.BACKUPS, "variant=gives-up", "expect.tolerates_loss_of=" + order), ["violated"])
+
     def test_node_excluded_from_crash_faults_is_paused_instead(self):
         run = self.run_json(1, self.BACKUPS, "variant=reconnects", 'expect.tolerates_loss_of=["n1"]', 'guests.0.exclude_faults=["crash"]')
         self.assertIn("no write succeeded", json.dumps(run))
@@ -56,7 +60,7 @@ class NodeLoss(Runs):
 
     def test_majority_expectation_tests_loss_of_each_node_only_if_clients_use_all(self):
         with open(f"{test_util.SOURCE}/{self.BACKUPS}", encoding="utf-8") as file:
-            text = file.read().replace('expect.tolerates_loss_of = ["n3", "n2"]', 'expect.serves = "with-majority"')
+            text = file.read().replace('expect.tolerates_loss_of = ["n2", "n3"]', 'expect.serves = "with-majority"')
         path = self.write("majority.toml", text)
         self.assertEqual(self.status(1, path, "variant=reconnects"), ["violated"])
         self.assertEqual(self.status(0, path, "variant=reconnects", 'client.nodes=["n1"]'), [])
