@@ -91,6 +91,10 @@ std::string SitesText(const Tally& tally) {
   for (const auto& [site, faults] : sites) {
     if (faults == 0) missed.push_back(site);
   }
+  // Only the first few are shown, and a syscall says more than a log line.
+  absl::c_stable_partition(missed, [](const std::string& site) {
+    return !site.starts_with("log ");
+  });
   return absl::StrCat(
       sites.size() - missed.size(), " of ",
       Plural(sites.size(), "fault injection site"), " covered",

@@ -366,7 +366,7 @@ class Timeline {
     if (action == Action::kIsolation && links_to_clients_) {
       fault.partition.shape = PartitionShape::kSides;
       fault.partition.sides = {
-          {victim}, {Target::Of(Role::kAll), Target::Of(Role::kClients)}};
+          {victim}, {Target::Of(Role::kOthers), Target::Of(Role::kClients)}};
     } else if (action == Action::kIsolation) {
       fault.partition.shape = PartitionShape::kIsolate;
       fault.partition.isolate = {victim};
