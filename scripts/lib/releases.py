@@ -147,8 +147,9 @@ def records(command, max_cpu_seconds, first_seed, environment=None):
 
 
 def sweep(scenario, prefix, results, max_cpu_seconds, first_seed=1, settings=(), wringer=WRINGER):
-    """The records of a scenario of the benchmark, on the release in `prefix`."""
-    command = [wringer, "fuzz", SCENARIOS / f"{scenario}.toml", "--set", f"variant={prefix}", "--out", results]
+    """The records of a scenario of the benchmark, on the release in `prefix`. A directory `search` next to `wringer` replaces the scenarios."""
+    own = pathlib.Path(wringer).with_name(SCENARIOS.name)
+    command = [wringer, "fuzz", (own if own.is_dir() else SCENARIOS) / f"{scenario}.toml", "--set", f"variant={prefix}", "--out", results]
     return records(command + [word for setting in settings for word in ("--set", setting)], max_cpu_seconds, first_seed)
 
 
