@@ -50,7 +50,7 @@ void AddLogLine(const TraceLine& line, reports::RunReport* report) {
            kind == Line::kOutput && LevelOf(line.detail) != LogLevel::kInfo});
 }
 
-void FillLogExcerpt(const RunResult& result, Nanos until,
+void FillLogExcerpt(const RunResult& result, Nanos until, Slice first_pattern,
                     reports::RunReport* report) {
   constexpr std::size_t kExcerptLines = 12;
   // Without such a fault, or with one before the load, the whole run counts.
@@ -60,18 +60,24 @@ void FillLogExcerpt(const RunResult& result, Nanos until,
     if (step.at_ns > 0) since = result.load_began + step.at_ns;
     break;
   }
+  const auto is_first = [first_pattern](const LogEntry* entry) {
+    return !first_pattern.empty() &&
+           reports::PrintableText(entry->pattern) == first_pattern;
+  };
   std::map<Slice, std::uint64_t> counts;
   std::vector<const LogEntry*> lines;
   for (const LogEntry& entry : result.log.entries()) {
     if (entry.text.starts_with(kHarnessLinePrefix)) continue;
     counts[entry.pattern] += entry.count;
-    if (entry.first_at >= since && entry.first_at <= result.load_began + until)
+    if (is_first(&entry) || (entry.first_at >= since &&
+                             entry.first_at <= result.load_began + until))
       lines.push_back(&entry);
   }
   absl::c_reverse(lines);
   std::ranges::stable_sort(lines, {}, [&counts](const LogEntry* entry) {
     return counts[entry->pattern];
   });
+  absl::c_stable_partition(lines, is_first);
   std::set<Slice> shown;
   for (const LogEntry* entry : lines) {
     if (shown.size() == kExcerptLines || !shown.insert(entry->pattern).second)

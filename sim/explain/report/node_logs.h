@@ -14,8 +14,9 @@ void AddLogLine(const TraceLine& line, reports::RunReport* report);
 
 // Sets RunReport::log_excerpt: the rarest lines of all nodes that first
 // appeared between the first fault of the story and `until`. Of equally rare
-// lines, the later ones come first.
-void FillLogExcerpt(const RunResult& result, Nanos until,
+// lines, the later ones come first. A line with `first_pattern`, from the
+// signature of the failure, comes before all others.
+void FillLogExcerpt(const RunResult& result, Nanos until, Slice first_pattern,
                     reports::RunReport* report);
 
 // Sets ReportLogLine::is_new.

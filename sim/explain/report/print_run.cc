@@ -436,7 +436,9 @@ reports::RunReport BriefReportOf(const RunToReport& run) {
   if (const Causes* const causes = run.tested_causes())
     FillCauses(run.judged(), *causes, &report);
   FillStories(run.judged(), &report);
-  FillLogExcerpt(run.result, EndOfStory(run.verdict), &report);
+  const Signature signature = SignatureOf(run.verdict).value_or(Signature{});
+  FillLogExcerpt(run.result, EndOfStory(run.verdict),
+                 signature.log.value_or(""), &report);
   return report;
 }
 

@@ -276,6 +276,12 @@ class LogErrors(Triage):
         for line in "WARN torn tail", "ERROR connection refused":
             self.assertEqual(self.first_line("true", f"echo {line}; echo ERROR bad header"), line)
 
+    def test_short_report_shows_the_line_of_the_signature_among_rarer_ones(self):
+        noise = "; ".join("echo " + word for word in ("one", "two", "three", "four", "five"))
+        self.first_line("true", "echo ERROR bad header; echo ERROR bad header; " + noise)
+        report = test_util.wringer("run", self.path("starts.toml"), "--reruns", "0", "--no-keep").stdout
+        self.assertIn("ERROR bad header", report[report.index("  Log  "):])
+
     def test_error_from_an_earlier_start_is_excluded_from_the_signature(self):
         self.assertEqual(self.first_line("true", "echo ERROR stale lock", "echo ERROR bad header"),
                          "ERROR bad header")
