@@ -171,12 +171,21 @@ class Cluster:
 
 
 class Node:
-    """A single wringerd, on ports that the system chooses, and its log."""
+    """A single wringerd, on ports that the system chooses, and its log.
 
-    def __init__(self, wringerd, folder):
+    By default its commands wait so long that a busy machine does not make them fail.
+    """
+
+    def __init__(self, wringerd, folder, command_timeout=f"{PATIENCE_S}s"):
+        file = pathlib.Path(folder, "node.toml")
+        if not file.exists():
+            subprocess.run([wringerd, "format", "--data", folder], check=True,
+                           capture_output=True, timeout=PATIENCE_S)
+        others = re.sub(r"(?m)^command_timeout = .*\n", "", file.read_text(encoding="utf-8"))
+        file.write_text(f'command_timeout = "{command_timeout}"\n{others}', encoding="utf-8")
         self.log = tempfile.TemporaryFile()
         self.process = subprocess.Popen(
-            [wringerd, "run", "--data", folder, "--create",
+            [wringerd, "run", "--data", folder,
              "--clients", "127.0.0.1:0", "--metrics", "127.0.0.1:0"],
             stderr=self.log)
         end = time.monotonic() + PATIENCE_S

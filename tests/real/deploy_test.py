@@ -228,13 +228,13 @@ class DeployTest(RealTest):
         users = ("--set", 'deployment.users="ann:read:hidden"')
         self.assertIn("requires a password", cluster.deploy("plan", *users, check=False)[1])
         users += ("--set", 'deployment.password="hidden"',
-                  "--set", "deployment.redirect=true")
+                  "--set", "deployment.redirect=true", "--set", "deployment.command_timeout=9s")
         cluster.deploy("up", *users)
         self.assertEqual(self.ask("n1", "AUTH", "ann", "hidden"), "OK")
         self.assertEqual(os.stat(f"{cluster.folder}/n1/log.txt").st_mode & 0o077, 0)
         for verb in ("plan", "up", "restart"):
             text = cluster.deploy(verb)[1]
-            self.assertEqual(text.count("redirect, password, users"), 3, text)
+            self.assertEqual(text.count("redirect, command_timeout, password, users"), 3, text)
             self.assertNotIn("hidden", text)
 
     def test_explicit_setting_is_written_to_node_config_even_if_it_is_the_default(self):

@@ -20,7 +20,7 @@ import urllib.request
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
-from real_cluster import Client, Node, free_ports, wait_for
+from real_cluster import PATIENCE_S, Client, Node, free_ports, wait_for
 from required_tools import needs
 
 WRINGERD = sys.argv.pop()
@@ -219,7 +219,7 @@ class GroupsTest(unittest.TestCase):
 
 
 class ThreeNodesTest(unittest.TestCase):
-    def connect_to_new_nodes(self, split_at):
+    def connect_to_new_nodes(self, split_at, command_timeout=f"{PATIENCE_S}s"):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         base = free_ports()
@@ -235,7 +235,7 @@ class ThreeNodesTest(unittest.TestCase):
                            check=True, capture_output=True, timeout=100)
 
         def connect(data):
-            node = Node(WRINGERD, data)
+            node = Node(WRINGERD, data, command_timeout)
             self.addCleanup(lambda: node.log.closed or node.end(signal.SIGKILL))
             client = Client(int(node.port))
             self.addCleanup(client.close)
@@ -260,15 +260,15 @@ class ThreeNodesTest(unittest.TestCase):
                 self.assertEqual(client.ask("KEYS", "?" + one), ["b" + one, "y" + one])
 
     def test_transaction_waits_for_the_replicas_required_by_its_write_level(self):
-        client, _, last = self.connect_to_new_nodes("m")
+        client, _, last = self.connect_to_new_nodes("m", command_timeout="2500ms")
         self.assertEqual(client.ask("LEVELS", "WRITE", "all"), "OK")
-        self.assertEqual(client.ask("MSET", "a", "1", "z", "1"), "OK")
+        wait_for("all replicas", lambda: client.ask("MSET", "a", "1", "z", "1") == "OK")
         self.nodes[last].end(signal.SIGKILL)
         for level in ("all", "k(3)"):
             client.ask("LEVELS", "WRITE", "quorum")
             wait_for("leaders", lambda: client.ask("MSET", "a", "2", "z", "2") == "OK")
             client.ask("LEVELS", "WRITE", level)
-            self.assertIn("UNKNOWN", client.ask("MSET", "a", "3", "z", "3"))
+            self.assertRegex(client.ask("MSET", "a", "3", "z", "3"), "UNKNOWN .* for 2.5 s")
 
     def test_dbsize_includes_keys_written_through_other_nodes(self):
         clients = self.connect_to_new_nodes("m")

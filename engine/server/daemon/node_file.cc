@@ -21,6 +21,7 @@ using settings::Count32;
 using settings::DiagnosticLog;
 using settings::DiagnosticsByPath;
 using settings::DocValue;
+using settings::DurationCodec;
 using settings::Field;
 using settings::FlagCodec;
 using settings::SubTable;
@@ -78,6 +79,10 @@ const Table& NodeTable() {
            "redirect",
            "redirect clients to the leader with -MOVED, as Redis Cluster does; "
            "only for clients in cluster mode"),
+       Value<DurationCodec, &S::command_timeout>(
+           "command_timeout",
+           "time after which a command fails with -TRYAGAIN or -UNKNOWN")
+           .AtLeast(kSecond),
        Value<TextCodec, &S::password>(
            "password",
            "password for Redis clients, or its hash from `wringerd hash`; "

@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
+#include "engine/client/options.h"
 #include "engine/design/design.h"
 #include "engine/server/gateway/users/user.h"
 
@@ -52,6 +53,7 @@ struct NodeFile {
   // The client addresses of all nodes, shown by CLUSTER SLOTS. May be empty.
   std::string announce;
   bool redirect = false;
+  Nanos command_timeout = client::ClientOptions().deadline;
   std::string password;
   std::string users;
   std::uint32_t format = 0;

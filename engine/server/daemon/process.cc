@@ -189,6 +189,7 @@ void Process::StartGateway() {
   client.overload_protection = options_.overload.protection;
   // Each lane detects a dead leader through this timeout.
   client.attempt_timeout = members_.size() == 1 ? kSecond : 300 * kMillisecond;
+  client.deadline = options_.command_timeout;
   client.leaderless = !capabilities.has_leader;
   client.sessions = capabilities.has_log;
   if (client.leaderless) {

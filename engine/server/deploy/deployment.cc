@@ -112,6 +112,7 @@ std::vector<DeployedNode> NodesOf(const DeploymentSpec& spec,
   common.password = spec.password;
   common.users = spec.users;
   common.redirect = spec.redirect;
+  common.command_timeout = spec.command_timeout;
   common.split_at = spec.split_at;
   common.format = spec.format;
   const std::vector<std::string> hosts = HostsOf(spec);

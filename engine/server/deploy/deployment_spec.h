@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "engine/base/slice.h"
+#include "engine/base/types.h"
 
 namespace wringer::deploy {
 
@@ -21,6 +22,7 @@ struct DeploymentSpec {
   std::string password;
   std::string users;
   bool redirect = false;
+  Nanos command_timeout = 3 * kSecond;
   // The ssh destinations of the machines, such as "10.0.0.1 ann@10.0.0.2:2222".
   // n1 runs on the first, n2 on the second, and so on. These hosts replace the
   // hosts in `clients` and `peers`. If empty, all nodes run on this machine.

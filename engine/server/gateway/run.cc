@@ -75,7 +75,7 @@ void CommandRun::AddReply(std::string reply) {
 
 std::string FailureText(const Gateway& gateway, const Completion& completion) {
   const std::string waited =
-      absl::StrCat(gateway.options.deadline / kSecond, " s");
+      absl::StrCat(double(gateway.options.deadline) / kSecond, " s");
   if (completion.op_outcome == OpOutcome::kUnknown &&
       !WR_MUTANT(kRespUnknownIsFailure)) {
     return absl::StrCat("UNKNOWN it may have taken effect: no response for ",

@@ -149,6 +149,10 @@ const Table& DeploymentTable() {
            "redirect",
            "redirect clients to the leader with -MOVED; requires clients in "
            "cluster mode"),
+       Value<DurationCodec, &S::command_timeout>(
+           "command_timeout",
+           "time after which a command fails with -TRYAGAIN or -UNKNOWN")
+           .AtLeast(kSecond),
        Value<TextCodec, &S::hosts>(
            "hosts",
            "SSH hosts, one per node in order, which replace the hosts in the "
