@@ -112,9 +112,10 @@ struct CliExtensions {
   std::function<void(CommandLine*)> add_commands;
   // Called when all commands exist: gives them their help texts.
   std::function<void(CLI::App* top)> describe;
-  // Replays a crashcheck finding. Returns nullopt for a scenario.
-  std::function<std::optional<int>(const CommonOptions&, const RunOptionsCli&)>
-      replay;
+  // A crashcheck finding is a directory of files, not a run.
+  std::function<bool(const std::string& path)> is_crashcheck_finding;
+  std::function<int(const CommonOptions&, const RunOptionsCli&)>
+      replay_crashcheck_finding;
   // Returns the capsule in the bundle at `path`, or any other `path` itself;
   // nullopt after it has printed an error.
   std::function<std::optional<std::string>(const CommonOptions&,

@@ -6,6 +6,7 @@
 #include <memory>
 #include <sstream>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -52,7 +53,18 @@ auto AcceptFailureReference(const CliExtensions& extras, Function run) {
       capsule = extras.open_bundle(common, *capsule);
     if (!capsule) return sim::kUsage;
     options.scenario = *capsule;
-    return run(common, options);
+    if (!extras.is_crashcheck_finding ||
+        !extras.is_crashcheck_finding(*capsule))
+      return run(common, options);
+    if constexpr (std::is_same_v<Options, RunOptionsCli>) {
+      return extras.replay_crashcheck_finding(common, options);
+    } else {
+      return PrintError(
+          absl::StrCat(*capsule,
+                       " is a crashcheck finding, which has no scenario"),
+          "use `replay` on it, or repeat the crashcheck command as a "
+          "regression test");
+    }
   };
 }
 
@@ -176,16 +188,10 @@ void AddFuzz(CommandLine* line) {
 }
 
 void AddReplay(CommandLine* line, const CliExtensions& extras) {
-  const auto run = [&extras](const CommonOptions& common,
-                             const RunOptionsCli& given) {
-    const auto code =
-        extras.replay ? extras.replay(common, given) : std::nullopt;
-    return code ? *code : ReplayScenario(common, given);
-  };
   const auto options = std::make_shared<RunOptionsCli>();
-  CLI::App* app =
-      line->Add("replay", "Repeat a failure and explain it",
-                AcceptFailureReference<RunOptionsCli>(extras, run), options);
+  CLI::App* app = line->Add(
+      "replay", "Repeat a failure and explain it",
+      AcceptFailureReference<RunOptionsCli>(extras, ReplayScenario), options);
   app->add_option("failure", options->scenario, kFailureHelp)->required();
   AddSeed(app, &options->seed);
   AddSettings(app, &options->settings);

@@ -373,10 +373,9 @@ void AddTools(CommandLine* line) {
   AddMaelstrom(line);
 }
 
-std::optional<int> ReplayProgramFinding(const CommonOptions& common,
-                                        const RunOptionsCli& options) {
+int ReplayProgramFinding(const CommonOptions& common,
+                         const RunOptionsCli& options) {
   const std::string& path = options.scenario;
-  if (!IsProgramFinding(path)) return std::nullopt;
   if (!options.force && !IsOwnProgramFinding(path)) return sim::kUsage;
   return options.shell ? OpenProgramFinding(path) : ReplayProgram(common, path);
 }
@@ -387,6 +386,6 @@ std::optional<int> ReplayProgramFinding(const CommonOptions& common,
 int main(int argc, char** argv) {
   namespace cli = wringer::cli;
   return cli::Main(argc, argv,
-                   {cli::AddTools, cli::AddExamples, cli::ReplayProgramFinding,
-                    cli::OpenBundle});
+                   {cli::AddTools, cli::AddExamples, cli::IsProgramFinding,
+                    cli::ReplayProgramFinding, cli::OpenBundle});
 }

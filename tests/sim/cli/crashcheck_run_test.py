@@ -244,6 +244,10 @@ class Programs(test_util.InScratch):
         shell = wringer("replay", finding, "--shell",
                         env={"SHELL": "/bin/ls"})
         self.assertIn("state.json", shell.stdout, shell.stderr)
+        for command in "shrink", "keep":
+            refused = wringer(command, finding)
+            self.assertEqual(refused.returncode, 2, refused.stdout)
+            self.assertIn("is a crashcheck finding", refused.stderr)
 
     def test_a_copied_finding_runs_its_check_only_with_force(self):
         done, text = self.check_save("sync")
