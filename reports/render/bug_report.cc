@@ -115,7 +115,7 @@ std::string EnvironmentSection(const RunReport& report) {
 // Has the observations that fit into `room` lines.
 std::string LogsSection(const RunReport& report, std::ptrdiff_t room) {
   std::vector<ReportObservation> all = {
-      {"The rarest log lines", LogExcerptLines(report, kMaxBugLogLines)}};
+      {"Unusual log lines", LogExcerptLines(report, kMaxBugLogLines)}};
   absl::c_copy(report.causes.observations, std::back_inserter(all));
   const std::string heading = "## Logs and observations\n\n";
   std::string out = heading;

@@ -228,7 +228,7 @@ std::string ObservationsHtml(const RunReport& r) {
     all.push_back({"The stack of the crash", r.failure->stack});
   if (!r.log_excerpt.empty())
     all.push_back(
-        {"The rarest log lines", LogExcerptLines(r, r.log_excerpt.size())});
+        {"Unusual log lines", LogExcerptLines(r, r.log_excerpt.size())});
   absl::c_copy(r.causes.observations, std::back_inserter(all));
   if (all.empty()) return "";
   std::string out = "<section class=\"observations\"><h2>Observations</h2>\n";

@@ -39,7 +39,7 @@ Slice VerdictLabel(const RunReport& report);
 std::string NeededCausesText(const ReportCauses& causes);
 // "shrunk from 292 operations and 12 faults, with the same symptom".
 std::string ShrunkText(const ReportFailure::ShrunkFrom& from);
-// The `count` rarest lines of the log excerpt, by time.
+// The first `count` lines of the log excerpt, by time.
 std::vector<std::string> LogExcerptLines(const RunReport& report,
                                          std::size_t count);
 

@@ -43,11 +43,11 @@ struct VerdictLine {
     kDetail,      // not at all
   };
   LineSign sign = LineSign::kHolds;
-  std::string name;  // the property, in neutral terms: "node recovery"
+  std::string name;  // the property, in neutral terms: "readiness"
   std::string text;
   std::string word;  // "LIVENESS" or "INCONCLUSIVE", for example; may be empty
   Kind kind = kPlain;
-  // What happened: "nodes recover" or "node did not recover". May be empty.
+  // What happened: "nodes are ready" or "node not ready". May be empty.
   std::string outcome{};
 
   // For the terminal. A violation is never labeled with the bare property.
@@ -510,7 +510,7 @@ struct RunReport {
   std::string why;   // what was observed of the cause; may be empty
   std::vector<ReportStory> stories;  // the most important one first
   ReportCauses causes;
-  // The rarest log lines since the first needed fault, the rarest first.
+  // Unusual log lines since the first needed fault, the most telling first.
   std::vector<ReportLogLine> log_excerpt;
   ReportSequence sequence;  // if it has rows, it replaces the charts
 
