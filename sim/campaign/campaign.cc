@@ -17,6 +17,10 @@ namespace wringer::sim {
 namespace {
 
 constexpr int kMaxKillsPerJob = 2;
+// A scenario that cannot start would otherwise use up a time budget of hours.
+// If even one run in five has a verdict, 32 runs lack one in 0.1 % of
+// campaigns.
+constexpr std::uint64_t kMaxRunsWithoutVerdict = 32;
 constexpr int kWriteErrorExitCode =
     74;  // EX_IOERR: a worker could not write its record
 
@@ -156,8 +160,11 @@ void Campaign::RunRound(const OnRecord& on_record,
 }
 
 bool Campaign::HasTimeLeft() const {
-  return failure_.ok() && (!options_.real_ns || next_job_ < options_.min_runs ||
-                           HostNanos() - began_ns_ < *options_.real_ns);
+  if (!failure_.ok()) return false;
+  if (!options_.real_ns || next_job_ < options_.min_runs) return true;
+  const bool is_futile = tally_.inconclusive == tally_.runs &&
+                         tally_.runs - resumed_ >= kMaxRunsWithoutVerdict;
+  return !is_futile && HostNanos() - began_ns_ < *options_.real_ns;
 }
 
 // True if runs were put back into the queue for a retry.

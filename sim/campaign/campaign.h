@@ -43,11 +43,12 @@ namespace wringer::sim {
 
 struct CampaignOptions {
   WorkerPoolOptions pool;
-  std::optional<std::int64_t> real_ns;  // time budget for starting runs
-  std::optional<std::uint64_t> runs;    // execute at most this many runs
-  std::uint64_t min_runs = 0;           // these start even if the time is up
-  std::optional<Part> part;             // execute only this part's runs
-  std::string build;                    // written into each record
+  // The time budget for starting runs. It ends early if no run has a verdict.
+  std::optional<std::int64_t> real_ns;
+  std::optional<std::uint64_t> runs;  // execute at most this many runs
+  std::uint64_t min_runs = 0;         // these start even if the time is up
+  std::optional<Part> part;           // execute only this part's runs
+  std::string build;                  // written into each record
 };
 
 class Campaign {

@@ -47,6 +47,27 @@ TEST(Campaign, EveryRunIsReportedAndRecordedOnce) {
   EXPECT_EQ(campaign.tally().runs, 50u);
 }
 
+TEST(Campaign, TimeBudgetEndsEarlyOnlyIfNoRunHasAVerdict) {
+  const SeedPlan plan = OneScenario(1, 100);
+  CampaignOptions options = TwoWorkers();
+  options.pool.workers = 1;
+  options.real_ns = 3600 * kSecond;
+  const auto runs = [&](std::uint64_t seed_with_verdict) {
+    Campaign campaign(options, &plan, nullptr,
+                      [=](const PlannedScenario& scenario, std::uint64_t seed) {
+                        RunRecord record = Passes(scenario, seed);
+                        if (seed != seed_with_verdict)
+                          record.verdict = RunVerdict::kInconclusive;
+                        return record;
+                      });
+    Received received;
+    EXPECT_TRUE(campaign.Run(received.on_record(), kGoOn).ok());
+    return campaign.tally().runs;
+  };
+  EXPECT_LT(runs(0), 50u);
+  EXPECT_EQ(runs(30), 100u);
+}
+
 TEST(Campaign, WorkersInheritResultsOfCompletedProbeRuns) {
   PlannedScenario planned;
   planned.path = "invented.toml";
