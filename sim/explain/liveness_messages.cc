@@ -281,19 +281,19 @@ std::string NodeLossText(const JudgedRun& run, const RuleResult& result) {
   std::vector<NodeId> earlier = loss.required;
   earlier.resize(loss.tolerated);
   return absl::StrCat(
-      "after the final reads, Wringer stopped ",
+      "after the final reads, Wringer paused ",
       NodeName(loss.required[loss.tolerated]), ", and no ",
       NameOf(run, one.stream, true),
       one.key.empty() ? "" : absl::StrCat(" of \"", one.key, "\""),
       " succeeded within ", ShortDuration(one.waited),
       one.error.empty() ? "" : absl::StrCat(" (", one.error, ")"),
       earlier.empty() ? ""
-                      : absl::StrCat("; before that, it had stopped ",
+                      : absl::StrCat("; before that, it had paused ",
                                      NodeNames(earlier), " for a while"),
       result.waiver
           ? absl::StrCat("; not required: ", Info(*result.waiver).reason)
           : ". Another node may not have rejoined; expect.tolerates_loss_of "
-            "lists the nodes to stop");
+            "lists the nodes to pause");
 }
 
 // Says which groups no longer answer, and why.
@@ -447,7 +447,7 @@ reports::CheckLabels LivenessLabels(Rule rule) {
       return {"recovery after faults", "recovers after faults",
               "did not recover"};
     case Rule::kNodesRecover:
-      return {"node recovery", "nodes recover", "node did not recover"};
+      return {"readiness", "nodes are ready", "node not ready"};
     case Rule::kReadyInTime:
       return {"startup time", "ready in time", "slow startup"};
     case Rule::kRecoversInTime:

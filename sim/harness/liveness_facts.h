@@ -163,7 +163,7 @@ struct FinalReadFacts {
   StringSet refusals{};  // their errors, if known
 };
 
-// What happened when nodes were stopped in turn, after the final reads.
+// What happened when nodes were paused in turn, after the final reads.
 struct NodeLossFacts {
   std::vector<NodeId>
       required{};  // the system must serve without each of these

@@ -8,7 +8,7 @@
 //                has recovered (liveness.h)
 //   convergence  the clients stop, and the system becomes idle
 //   final reads  fresh clients read all data
-//   node loss    the nodes whose loss the system tolerates are stopped in turn
+//   node loss    the nodes whose loss the system tolerates are paused in turn
 //   probes       each kind of request must still succeed
 //
 // With Ending::kShort, the clients stop as soon as every node is ready and each

@@ -88,8 +88,6 @@ class BlackBox : public Deployment, public FaultTarget {
   // For a server or a client.
   virtual void SetPaused(Machine* host, bool paused);
 
-  // False if the node need not survive a restart. TestNodeLoss then pauses it.
-  virtual bool MayCrash(NodeId) const { return true; }
   // The world's latest time at which TestNodeLoss had a node stopped, or 0.
   Nanos LastNodeLoss() const {
     return std::min(node_lost_until_, testbed_.world.now());

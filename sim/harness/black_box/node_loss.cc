@@ -1,11 +1,27 @@
 // The last test of a full ending: does the system still tolerate the loss of a
 // node? A replica that has never rejoined after a fault may look healthy, and
 // the others serve without it. That shows only when another node is lost too.
+#include <algorithm>
+#include <vector>
+
 #include "absl/algorithm/container.h"
 #include "sim/harness/black_box/black_box.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {
+namespace {
+
+std::vector<LinkEnds> LinksBetween(NodeId node,
+                                   const std::vector<NodeId>& others) {
+  std::vector<LinkEnds> links;
+  for (const NodeId other : others) {
+    links.emplace_back(node, other);
+    links.emplace_back(other, node);
+  }
+  return links;
+}
+
+}  // namespace
 
 // If clients use only some nodes, the others may be services of their own, and
 // not replicas of these.
@@ -34,30 +50,30 @@ bool BlackBox::AllNodesAreReady() const {
   });
 }
 
-// The node is only paused, because a restart could cure a replica that has
-// never rejoined, before the loss of the next node shows that. It is killed if
-// the others keep waiting for it. Nothing shows when it has caught up again, so
-// it gets the whole recovery time.
+// The node is paused and disconnected, so to the others it is a dead machine. A
+// restart could cure a replica that has never rejoined, before the loss of the
+// next node shows that. Nothing shows when the node has caught up again, so it
+// gets the whole recovery time.
 std::optional<UnservedRequest> BlackBox::TestServiceWithout(NodeId node) {
   const RecoveryPolicy policy = recovery_policy();
   // As in RequiredService, a request may first wait for the silent node.
   const Nanos time = policy.recovery_time + scenario().workload.timeout;
+  const Nanos noticed = world().now() + time;
   node_lost_until_ = kNever;
   Pause(node);
+  const LinkFaultId cut = network().AddFault({.kind = LinkFault::Kind::kHold},
+                                             LinksBetween(node, servers_));
   std::optional<UnservedRequest> unserved =
       workload().TestServiceWithout(node, time);
-  const bool crashes = unserved && MayCrash(node) && !loop().over();
-  if (crashes) {
-    Kill(node, CrashType::kProcess, {});
-    unserved = workload().TestServiceWithout(node, time);
+  if (!unserved) {
+    // The others may stop serving only when they notice the loss.
+    loop().RunTo(std::max(noticed, world().now()));
+    if (!loop().over()) unserved = workload().TestServiceWithout(node, time);
   }
+  network().RemoveFault(cut);
   if (loop().over()) return std::nullopt;
   node_lost_until_ = world().now();
-  if (crashes) {
-    Restart(node);
-  } else {
-    Resume(node);
-  }
+  Resume(node);
   loop().RunFor(policy.max_grace, [this] { return AllNodesAreReady(); });
   loop().RunTo(world().now() + policy.recovery_time);
   return unserved;

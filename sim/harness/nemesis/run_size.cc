@@ -22,8 +22,12 @@ void DrawEnding(std::uint64_t seed, const FixedKeys& fixed, Scenario* s) {
   const auto is_free = [&](Slice key) {
     return SchemaOf(*s).HasKey(key) && !fixed.Has(key);
   };
+  // Only a full ending tests the loss of a node.
+  const bool full =
+      HasFullEnding(seed) ||
+      (s->expect.tolerates_loss_of && !s->expect.tolerates_loss_of->empty());
   if (is_free("run.ending"))
-    s->run.ending = HasFullEnding(seed) ? Ending::kFull : Ending::kShort;
+    s->run.ending = full ? Ending::kFull : Ending::kShort;
   if (is_free("run.park_go_monitor"))
     s->run.park_go_monitor = !HasFullEnding(seed);
 }

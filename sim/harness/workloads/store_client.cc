@@ -412,6 +412,10 @@ std::vector<FinalRequest> StoreClient::ServiceCheck(
       HasWrites(workload_.mix) ? Request::kPut : Request::kGet;
   requests.insert(requests.begin(),
                   {first, "", [=, this] { return Ping(first); }});
+  if (workload_.mix.del > 0) {
+    requests.push_back(
+        {Request::kDelete, "", [this] { return store_.Delete(kPingKey); }});
+  }
   return requests;
 }
 

@@ -175,7 +175,7 @@ const Table& BlackBoxExpectTable() {
              "many nodes serve clients as before"),
          Value<Maybe<StringListCodec>, &S::tolerates_loss_of>(
              "tolerates_loss_of",
-             "nodes that are stopped in turn after the final reads; the system "
+             "nodes that are paused in turn after the final reads; the system "
              "must serve without each (default: all, if `serves` implies that "
              "and clients use all nodes)",
              "[\"n2\", \"n3\"]"),

@@ -63,8 +63,6 @@ class ExerciseDeployment final : public GuestDeployment, private Transport {
   absl::Status Report() override;
   void ShutDown() override;
   void StartServer(Machine* host) override;
-  // Maelstrom's nodes may keep their state in memory.
-  bool MayCrash(NodeId) const override { return false; }
   bool TakeMessage(const guest::OutputLine& line) override;
   void OnLogLine(const guest::OutputLine& line) override;
   void OnExit(const guest::CommandExit& exit) override;

@@ -93,12 +93,6 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   bool HasFinished(NodeId node) const override {
     return finished_jobs_.contains(node);
   }
-  bool MayCrash(NodeId node) const override {
-    return std::ranges::none_of(
-        group(node).spare_from, [](const std::string& kind) {
-          return kind == "*" || kind == InfoOf(FaultKind::kCrash).name;
-        });
-  }
   bool TakeMessage(const guest::OutputLine& line) override;
   void OnLogLine(const guest::OutputLine& line) override;
   void OnExit(const guest::CommandExit& exit) override;

@@ -34,6 +34,7 @@ class FinalReads(Runs):
 
 class NodeLoss(Runs):
     BACKUPS = case("backup-never-rejoins")
+    DELETES = "workload.mix.put=1", "workload.mix.get=1", "workload.mix.delete=1"
 
     def status(self, *arguments):
         return [one["status"] for one in self.run_json(*arguments)["verdict"]["rules"] if one["id"] == "liveness/node-loss"]
@@ -48,15 +49,18 @@ class NodeLoss(Runs):
         for order in '["n2", "n3"]', '["n3", "n2"]':
             self.assertEqual(self.status(1, self.BACKUPS, "variant=gives-up", "expect.tolerates_loss_of=" + order), ["violated"])
 
-    def test_node_excluded_from_crash_faults_is_paused_instead(self):
-        run = self.run_json(1, self.BACKUPS, "variant=reconnects", 'expect.tolerates_loss_of=["n1"]', 'guests.0.exclude_faults=["crash"]')
-        self.assertIn("no write succeeded", json.dumps(run))
-        with open(self.path("history.jsonl"), encoding="utf-8") as file:
-            events = {one["node_event"] for one in map(json.loads, file) if "node_event" in one and one["node"] == "n1"}
-        self.assertNotIn("down", events)
+    def test_node_loss_check_fails_if_the_primary_waits_forever_for_a_silent_backup(self):
+        self.assertEqual(self.status(1, self.BACKUPS, "faults.timeline=[]", 'expect.tolerates_loss_of=["n2"]'), ["violated"])
+
+    def test_node_loss_check_fails_if_an_operation_stops_working_once_the_loss_is_noticed(self):
+        for command in "GET", "DEL":
+            self.assertEqual(self.status(1, self.BACKUPS, "faults.timeline=[]", f"variant=refuses-{command}", *self.DELETES), ["violated"])
+        self.assertEqual(self.status(0, self.BACKUPS, "faults.timeline=[]", "variant=reconnects", *self.DELETES), ["held"])
 
     def test_node_loss_check_is_skipped_when_run_ending_is_short(self):
         self.assertEqual(self.status(0, self.BACKUPS, "run.ending=short"), ["untested"])
+        swept = test_util.wringer("sweep", self.BACKUPS, "--seeds", "1..1", "--set", "run.ending=short", "--out", self.results)
+        self.assertIn("or stop any node", " ".join(swept.stdout.split()))
 
     def test_majority_expectation_tests_loss_of_each_node_only_if_clients_use_all(self):
         with open(f"{test_util.SOURCE}/{self.BACKUPS}", encoding="utf-8") as file:

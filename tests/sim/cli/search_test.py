@@ -259,7 +259,7 @@ class Swarm(Scenarios):
         # The program reads its files only when it starts.
         self.assertIn("read", {fault.get("when", {}).get("call") for fault in self.faults(scenario, range(9, 49))})
         done = test_util.wringer("sweep", scenario, "--swarm", "--out", self.results, "--seeds", "1..2", "-v")
-        self.assertRegex(done.stdout, r" 0 of \d+ fault injection sites covered; not covered: ")
+        self.assertRegex(done.stdout, r" 0 of \d+ fault injection sites covered; not covered: (?!log )")
 
     def test_overriding_the_disk_device_does_not_change_generated_faults(self):
         for seed in range(1, 5):

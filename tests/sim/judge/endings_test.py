@@ -76,7 +76,8 @@ class Sizes(WithStore):
 
     def test_every_fifth_seed_runs_the_full_final_checks_unless_overridden(self):
         self.assertEqual([run["ending"] for run in self.runs()], (["full"] + 4 * ["short"]) * 8)
-        self.assertEqual({run["ending"] for run in self.runs("", "run.ending=full")}, {"full"})
+        for setting in "run.ending=full", 'expect.tolerates_loss_of=["n2"]':
+            self.assertEqual({run["ending"] for run in self.runs("", setting)}, {"full"})
 
     def test_run_length_is_varied_only_if_fuzz_vary_allows_it(self):
         def lengths(*arguments):
