@@ -125,7 +125,7 @@ def fetch(name, cache):
 
 
 def records(command, max_cpu_seconds, first_seed, environment=None):
-    """Yields the record of each run of this `fuzz` command, and the CPU seconds of all runs so far.
+    """Yields the record of each run of this `fuzz` or `sweep` command, and the CPU seconds of all runs so far.
 
     The probes come first, and then the seeds in their order. The sweep ends when it has used `max_cpu_seconds`, or when the generator is closed.
     """
@@ -146,11 +146,18 @@ def records(command, max_cpu_seconds, first_seed, environment=None):
             process.communicate()
 
 
-def sweep(scenario, prefix, results, max_cpu_seconds, first_seed=1, settings=(), wringer=WRINGER):
-    """The records of a scenario of the benchmark, on the release in `prefix`. A directory `search` next to `wringer` replaces the scenarios."""
+def command_for(scenario, prefix, results, written=(), wringer=WRINGER):
+    """The command that fuzzes a scenario of the benchmark on the release in `prefix`, or sweeps it with the `written` settings.
+
+    A directory `search` next to `wringer` replaces the scenarios.
+    """
     own = pathlib.Path(wringer).with_name(SCENARIOS.name)
-    command = [wringer, "fuzz", (own if own.is_dir() else SCENARIOS) / f"{scenario}.toml", "--set", f"variant={prefix}", "--out", results]
-    return records(command + [word for setting in settings for word in ("--set", setting)], max_cpu_seconds, first_seed)
+    path = (own if own.is_dir() else SCENARIOS) / f"{scenario}.toml"
+    return [wringer, "sweep" if written else "fuzz", path, "--out", results, *set_flags([f"variant={prefix}", *written])]
+
+
+def set_flags(settings):
+    return [word for setting in settings for word in ("--set", setting)]
 
 
 def shows(bug, record):
@@ -161,11 +168,15 @@ def shows(bug, record):
             and effective.isdisjoint(bug.get("without", [])))
 
 
-def is_sighting(bug, record, prefix, results, wringer=WRINGER):
-    """True if the run shows the bug, and its seed also does with the bug's `confirm` settings."""
-    if not shows(bug, record) or "confirm" not in bug:
+def is_sighting(bug, record, command):
+    """True if this run of `command` shows the bug. It is repeated if the bug has `confirm` or `prints`."""
+    if not shows(bug, record) or not {"confirm", "prints"} & bug.keys():
         return shows(bug, record)
-    runs = sweep(bug["scenario"], prefix, results / "confirm", math.inf, int(record["seed"], 16), bug["confirm"], wringer)
+    seed = int(record["seed"], 16)
+    if "prints" in bug:
+        once = [command[0], "run" if command[1] == "sweep" else "fuzz", *command[2:], "--seed", str(seed), "--reruns", "0", "--no-keep", "-v"]
+        return bug["prints"] in " ".join(subprocess.run(once, capture_output=True, text=True, check=False).stdout.split())
+    runs = records(command + set_flags(bug["confirm"]), math.inf, seed)
     with contextlib.closing(runs):
         return shows(bug, next(again for again, _ in runs if again["seed"] == record["seed"]))
 
