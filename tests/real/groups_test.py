@@ -268,7 +268,7 @@ class ThreeNodesTest(unittest.TestCase):
             client.ask("LEVELS", "WRITE", "quorum")
             wait_for("leaders", lambda: client.ask("MSET", "a", "2", "z", "2") == "OK")
             client.ask("LEVELS", "WRITE", level)
-            self.assertRegex(client.ask("MSET", "a", "3", "z", "3"), "UNKNOWN .* for 2.5 s")
+            self.assertRegex(client.ask("MSET", "a", "3", "z", "3"), "UNKNOWN .* for 2500 ms")
 
     def test_dbsize_includes_keys_written_through_other_nodes(self):
         clients = self.connect_to_new_nodes("m")

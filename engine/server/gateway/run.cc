@@ -74,8 +74,10 @@ void CommandRun::AddReply(std::string reply) {
 }
 
 std::string FailureText(const Gateway& gateway, const Completion& completion) {
-  const std::string waited =
-      absl::StrCat(double(gateway.options.deadline) / kSecond, " s");
+  const Nanos deadline = gateway.options.deadline;
+  const std::string waited = deadline % kSecond == 0
+                                 ? absl::StrCat(deadline / kSecond, " s")
+                                 : absl::StrCat(deadline / kMillisecond, " ms");
   if (completion.op_outcome == OpOutcome::kUnknown &&
       !WR_MUTANT(kRespUnknownIsFailure)) {
     return absl::StrCat("UNKNOWN it may have taken effect: no response for ",
