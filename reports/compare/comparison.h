@@ -123,7 +123,7 @@ struct Comparison {
   std::vector<std::string> years;
   // Workload, hardware, clocks and faults of all runs, as sentences.
   std::vector<std::string> tested;
-  // The short form: "Faults: crash. Server tuning, library clients."
+  // The short form: "Faults: crash. Settings: ..."
   std::string conditions;
   std::vector<ComparedCell> cells;
   // Combinations that the scenario format refuses, with the reason.

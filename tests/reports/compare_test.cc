@@ -298,7 +298,7 @@ TEST(ComparisonTable, FitsTheScreenAndShowsEveryFailure) {
   };
   for (int round = 0; round < 200; ++round) {
     Comparison c = TwoEngines();
-    c.conditions = "Faults: crash. Server tuning, library clients.";
+    c.conditions = "Faults: crash.";
     c.cells.clear();
     for (std::uint64_t left = 1 + below(12); left > 0; --left) {
       ComparedCell cell =

@@ -128,13 +128,11 @@ std::string ConditionsOf(const std::vector<DesignCell>& cells,
   const bool as_server = absl::c_all_of(cells, [](const DesignCell& cell) {
     return cell.scenario.source.IsWritten("defaults");
   });
-  return absl::StrCat(text, " ",
-                      tuning == "false"    ? "No server tuning"
-                      : tuning == "varied" ? "Varied server tuning"
-                      : as_server          ? "Defaults of wringerd"
-                                           : "Server tuning",
-                      ", ", CommonValue(cells, "workload.protocol"),
-                      " clients.");
+  return absl::StrCat(
+      text, " Settings: ",
+      as_server && tuning == "true" ? "defaults=wringerd"
+                                    : "cluster.server_tuning=" + tuning,
+      ", workload.protocol=", CommonValue(cells, "workload.protocol"), ".");
 }
 
 bool IsLoad(Slice key) {

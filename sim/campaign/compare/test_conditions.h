@@ -32,7 +32,7 @@ inline std::uint64_t BitOf(FaultKind kind) {
 std::vector<std::string> DescribeTestConditions(
     const std::vector<DesignCell>& cells, std::uint64_t kinds_fired);
 
-// The short form: "Faults: crash, link. Server tuning, library clients."
+// The short form: "Faults: crash, link. Settings: ..."
 std::string ConditionsOf(const std::vector<DesignCell>& cells,
                          std::uint64_t kinds_fired);
 

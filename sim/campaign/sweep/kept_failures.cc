@@ -39,9 +39,11 @@ absl::StatusOr<Scenario> CapsuleToKeep(const KeepRequest& request,
     return scenario;
   WR_ASSIGN_OR_RETURN(const FinishedRun run, RunOnce(scenario, *scenario.seed));
   if (run.verdict.failing() == nullptr) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "there is nothing to keep: seed ", SeedText(*scenario.seed), " of ",
-        request.path, " has no violation"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("there is nothing to keep: seed ",
+                     SeedText(*scenario.seed), " of ", request.path,
+                     " has no violation as written; to keep a failure that "
+                     "`fuzz` has found, give its name"));
   }
   std::vector<Verdict> verdicts = {run.verdict};
   const ParseResult original =
