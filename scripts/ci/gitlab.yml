@@ -1,4 +1,4 @@
-# Sweeps the scenarios of a repository on GitLab (docs/how-to/ci.md).
+# Fuzzes the scenarios of a repository on GitLab (docs/how-to/ci.md).
 #
 # Scenarios that run programs as nodes need user namespaces, which a job cannot
 # enable. GitLab.com's hosted Linux runners are privileged, and so allow them. For

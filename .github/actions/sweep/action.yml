@@ -10,8 +10,8 @@ inputs:
     description: Wall-clock time budget of the sweep
     default: 3min
   command:
-    description: "`sweep` runs the scenarios as they are written, and `fuzz` adds generated faults"
-    default: sweep
+    description: "`fuzz` adds generated faults, and `sweep` only runs the scenarios as they are written"
+    default: fuzz
   arguments:
     description: Additional flags for that command
     default: ""

@@ -308,6 +308,19 @@ class Page(InScratch):
 
 
 class ForCi(InScratch):
+    def test_ci_script_fuzzes_a_directory_unless_it_is_told_to_sweep(self):
+        os.mkdir(self.path("scenarios"))
+        self.write("scenarios/pinned.toml", "seed = 1\n" + TINY)
+        for command in ["init", "-q"], ["-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "-qm", "a", "--allow-empty"]:
+            subprocess.run(["git", "-C", self.path(""), *command], check=True)
+
+        def runs(*words):
+            subprocess.run([f"{test_util.SOURCE}/scripts/ci/wringer-ci", *words, "scenarios/", "--for", "1h", "--runs", "3", "--reruns", "0"],
+                           cwd=self.path(""), env={**os.environ, "WRINGER": test_util.WRINGER}, capture_output=True, check=False)
+            self.assertTrue(os.path.exists(self.path("junit.xml")) and os.path.exists(self.path("wringer-findings/index.html")))
+            return json.loads(pathlib.Path(self.path("wringer-findings/summary.json")).read_text(encoding="utf-8"))["runs"]
+        self.assertEqual((runs(), runs("sweep")), (3, 1))
+
     def test_inconclusive_sweep_is_a_failure_in_junit_output(self):
         junit = self.path("out.xml")
         done = self.sweep(self.tiny, self.write("other.toml", TINY), "--runs", "1", "--junit", junit)
