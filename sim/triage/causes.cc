@@ -109,6 +109,7 @@ class SettingSearch {
  public:
   SettingSearch(const JudgedRun& run, VariantRunner* runner, Causes* causes)
       : whole_(AsVariant(WithPlannedFaults(run.scenario, run.result.seed))),
+        violation_(run.verdict.principal()->id),
         writes_(WriteCostOf(run.result).writes),
         operations_(run.result.metrics.operations.ok),
         ledger_(run.result.ledger),
@@ -132,7 +133,7 @@ class SettingSearch {
     });
     // Another design would only hide a bug.
     std::vector<SettingsChange> remedies;
-    if (!causes_->bug) remedies = system.SuggestedFixes(whole_);
+    if (!causes_->bug) remedies = system.SuggestedFixes(whole_, violation_);
     const std::vector<SettingsChange> options =
         system.OtherOptionValues(whole_);
     if (suspects.empty() && remedies.empty() && options.empty()) return;
@@ -254,6 +255,7 @@ class SettingSearch {
   }
 
   const Scenario whole_;
+  const std::string violation_;
   const std::uint64_t writes_;  // of the original run
   const std::uint64_t operations_;
   std::uint64_t other_seeds_ = 0;

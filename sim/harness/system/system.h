@@ -100,8 +100,10 @@ class System : public SystemSchema {
   virtual std::vector<SettingsChange> OtherOptionValues(const Scenario&) const {
     return {};
   }
-  // Changes that may prevent a violation, the cheapest first. Runs try them.
-  virtual std::vector<SettingsChange> SuggestedFixes(const Scenario&) const {
+  // Changes that may prevent a violation with this id, such as
+  // "safety/lost-ack", the cheapest first. Runs try them.
+  virtual std::vector<SettingsChange> SuggestedFixes(
+      const Scenario&, Slice /*violation*/) const {
     return {};
   }
 

@@ -127,9 +127,9 @@ class KvSystem final : public System {
   }
   const Recorders& recorders() const override { return recorders_; }
   const Explainer* explainer() const override { return &explainer_; }
-  std::vector<SettingsChange> SuggestedFixes(
-      const Scenario& scenario) const override {
-    return SaferSettings(scenario);
+  std::vector<SettingsChange> SuggestedFixes(const Scenario& scenario,
+                                             Slice violation) const override {
+    return SaferSettings(scenario, violation);
   }
 
   NemesisFacts NemesisFactsOf(const Scenario& scenario) const override {

@@ -6,6 +6,7 @@
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/scenario/synced_store.h"
+#include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
 namespace {
@@ -31,6 +32,8 @@ struct Choice {
   const char* model;  // the model that the choice applies to; null: all
   std::vector<std::string> settings;
   const char* text;
+  // It changes only what reads return, so it saves a write only by chance.
+  bool only_reads = false;
 };
 
 const std::vector<Choice>& Choices() {
@@ -40,7 +43,8 @@ const std::vector<Choice>& Choices() {
        "Acknowledge a write only when every replica has it."},
       {"primary_backup",
        {"replication.primary_backup.visible=after-ack"},
-       "Make a write visible only after it is acknowledged."},
+       "Make a write visible only after it is acknowledged.",
+       true},
       {"quorum",
        {"replication.quorum.sloppy=false"},
        "Store a write only on the nodes that own its key."},
@@ -50,7 +54,8 @@ const std::vector<Choice>& Choices() {
       {nullptr, {"wal.sync=group"}, "Sync a write before it is acknowledged."},
       {nullptr,
        {"workload.levels.read=strong"},
-       "Confirm leadership before serving a read."},
+       "Confirm leadership before serving a read.",
+       true},
       {nullptr,
        {"workload.levels.isolation=snapshot"},
        "Read all keys of a transaction from one snapshot."},
@@ -75,9 +80,11 @@ SystemDescription DescribeDesign(const Scenario& scenario) {
                           : " (storage.sqlite.synchronous is \"off\")"};
 }
 
-std::vector<SettingsChange> SaferSettings(const Scenario& scenario) {
+std::vector<SettingsChange> SaferSettings(const Scenario& scenario,
+                                          Slice violation) {
   std::vector<SettingsChange> all;
   for (const Choice& choice : Choices()) {
+    if (choice.only_reads && violation == kLostAckId) continue;
     if (choice.model == nullptr ||
         NameOf(Kv(scenario).replication.model) == Slice(choice.model)) {
       all.push_back({choice.settings, choice.text});

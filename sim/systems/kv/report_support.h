@@ -13,7 +13,8 @@
 namespace wringer::sim {
 
 SystemDescription DescribeDesign(const Scenario& scenario);
-std::vector<SettingsChange> SaferSettings(const Scenario& scenario);
+std::vector<SettingsChange> SaferSettings(const Scenario& scenario,
+                                          Slice violation);
 
 }  // namespace wringer::sim
 

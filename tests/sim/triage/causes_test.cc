@@ -1,6 +1,8 @@
 // tests/sim/cli/causes_test.py tests what the experiments find.
 #include "sim/triage/causes.h"
 
+#include <algorithm>
+
 #include "gtest/gtest.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/triage/rerun.h"
@@ -34,6 +36,21 @@ TEST(RootCauseSearch, FindsRequiredFaultsEvenIfOverBudget) {
   EXPECT_EQ(causes.faults[0].id, "power");
   EXPECT_TRUE(causes.minimal());
   EXPECT_TRUE(causes.preventions.empty());
+}
+
+TEST(RootCauseSearch, TriesStrongReadsForAStaleReadButNotForALostWrite) {
+  const ParseResult parsed = ParseScenario("name = \"any\"", "test", {});
+  ASSERT_TRUE(parsed.ok());
+  const auto tries_strong_reads = [&scenario =
+                                       *parsed.scenario](Slice violation) {
+    return std::ranges::any_of(
+        SystemOf(scenario).SuggestedFixes(scenario, violation),
+        [](const SettingsChange& fix) {
+          return fix.settings[0] == "workload.levels.read=strong";
+        });
+  };
+  EXPECT_TRUE(tries_strong_reads("safety/stale-read"));
+  EXPECT_FALSE(tries_strong_reads("safety/lost-ack"));
 }
 
 }  // namespace
