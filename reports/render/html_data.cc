@@ -204,7 +204,8 @@ void WriteRun(const RunReport& r, JsonWriter* json) {
   WriteKeyMetrics(r, json);
   json->Field("violation", r.failure ? r.failure->id : "");
   json->Field("head", PageHeading(r)).Field("what", r.what).Field("why", r.why);
-  json->Field("repro", r.replay).Field("scenario", r.scenario_or_path());
+  json->Field("repro", r.lasting_replay())
+      .Field("scenario", r.scenario_or_path());
   json->Field("design", r.design).Field("seed", r.seed);
   json->Field("version", r.version).Field("commit", r.commit);
   json->Field("digest", DigestText(r.digest)).Field("events", r.events);

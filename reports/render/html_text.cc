@@ -162,7 +162,7 @@ std::string Header(const RunReport& r) {
   absl::StrAppend(&out,
                   "</div>\n<div class=\"repro\"><span>Reproduce</span>"
                   "<code id=\"command\">",
-                  HtmlEscaped(r.replay),
+                  HtmlEscaped(r.lasting_replay()),
                   "</code><button type=\"button\" id=\"copy\" hidden>Copy"
                   "</button></div>\n",
                   DownloadLink(r));

@@ -147,6 +147,7 @@ struct ReportFailure {
   std::string permitted_by{};
   std::optional<ShrunkFrom> shrunk_from{};
   std::string directory{};  // where it is saved; may be empty
+  std::string replay{};     // the command that replays it from there
 };
 
 // An operation of a client. Keep it small, because a run has hundreds of
@@ -504,6 +505,11 @@ struct RunReport {
   // from these faults. Empty if it recovered, or should have.
   std::string stuck_reason;
   std::string replay;  // the command that repeats the run
+  // The same for a file that is read later. `replay` may use the name of the
+  // failure, which passes to the next failure with the same symptom.
+  const std::string& lasting_replay() const {
+    return failure && !failure->replay.empty() ? failure->replay : replay;
+  }
 
   // ---- what led to the failure; a rerun adds to it ----
   std::string what;  // what a client saw; it does not repeat the headline

@@ -82,8 +82,7 @@ std::string FailureReference(const CommonOptions& common,
 
 std::string ReplayLine(const CommonOptions& common, const std::string& name,
                        const std::string& directory) {
-  return absl::StrCat(sim::ProgramName(), " replay ",
-                      FailureReference(common, name, directory));
+  return sim::ReplayCommand(common.has_out ? directory : name);
 }
 
 }  // namespace wringer::cli

@@ -95,7 +95,7 @@ std::string FailuresHtml(const SweepOutcome& o, const std::string& folder) {
         LinkTo(failure.directory + "/" + kCapsuleFile, "Scenario", folder),
         "</p>\n", story.empty() ? "" : InTag("pre", story),
         "<div class=\"repro\">", InTag("span", "Repeat"),
-        InTag("code", failure.replay), "</div>",
+        InTag("code", ReplayCommand(failure.directory)), "</div>",
         FailureDetailsHtml(o, *failure.bucket), "</article>\n");
   }
   return out + "</section>\n";

@@ -209,8 +209,7 @@ class ShrinkCommand {
                         sim::Plural(shrinker_.runs(), "run"), "). ",
                         complete ? "" : "A smaller scenario may exist. ",
                         verified ? "Same symptom." : "NOT verified.", "\n  ",
-                        sim::ProgramName(), " replay ",
-                        ShellQuoted(OutputPath()), "\n");
+                        sim::ReplayCommand(OutputPath()), "\n");
   }
 
   std::string ResultJson(bool verified) const {

@@ -151,7 +151,7 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
   Out(
       absl::StrCat("Verified: with only these files, the run has the same "
                    "digest. To replay it:\n  ",
-                   sim::ProgramName(), " replay ", ShellQuoted(path), "\n"));
+                   sim::ReplayCommand(path), "\n"));
   return sim::kHeld;
 }
 

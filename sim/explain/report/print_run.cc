@@ -348,6 +348,7 @@ void FillFailure(const RunToReport& run, reports::RunReport* report) {
   reports::ReportFailure& failure = report->failure.emplace();
   FillSignature(*signature, &failure);
   failure.directory = run.saved;
+  if (!run.saved.empty()) failure.replay = ReplayCommand(run.saved);
   if (run.scenario.capsule && run.scenario.capsule->shrunk_from) {
     const ShrunkFrom& from = *run.scenario.capsule->shrunk_from;
     failure.shrunk_from = {SeedText(from.seed), from.operations, from.faults,

@@ -32,6 +32,10 @@ void SetProgramName(std::string argv0) {
 
 std::string ProgramName() { return Program(); }
 
+std::string ReplayCommand(const std::string& failure) {
+  return absl::StrCat(ProgramName(), " replay ", ShellQuoted(failure));
+}
+
 const BuildInfo& Build() {
 #if defined(__clang__)
   const char* compiler = "clang " __clang_version__;

@@ -19,6 +19,8 @@ namespace wringer::sim {
 // user may paste: "scripts/wringer".
 std::string ProgramName();
 void SetProgramName(std::string argv0);
+// The command that replays a failure, given by its name or its path.
+std::string ReplayCommand(const std::string& failure);
 
 struct BuildInfo {
   std::string version;   // "0.1.0"

@@ -6,6 +6,7 @@ import html
 import json
 import os
 import pathlib
+import re
 import resource
 import shlex
 import signal
@@ -299,6 +300,20 @@ class Page(InScratch):
         with open(self.latest("report.html"), encoding="utf-8") as page:
             self.assertIn("--seeds 1..5<", page.read())
 
+    def test_command_in_an_html_report_replays_its_own_failure_after_a_later_one_took_the_name(self):
+        def command_and_digest(command, *words):
+            test_util.wringer(command, self.tiny, *MUTANT, *words, "--reruns", "0", "--html", "page.html", cwd=self.path(""))
+            page = pathlib.Path(self.path("page.html")).read_text(encoding="utf-8")
+            replay = re.search(r"<code[^>]*>[^<]* (replay [^<]+)</code>", page)[1].split()
+            return replay, digest_of(replay)
+
+        def digest_of(replay):
+            return json.loads(test_util.wringer(*replay, "--json", cwd=self.path("")).stdout)["digest"]
+        earlier = [command_and_digest("run", "--seed", "1"), command_and_digest("sweep", "--seeds", "2..3")]
+        command_and_digest("sweep", "--seeds", "4..5")
+        for replay, digest in earlier:
+            self.assertEqual(digest_of(replay), digest, replay)
+
     def test_html_report_links_only_to_files_below_its_directory(self):
         os.mkdir(self.path("elsewhere"))
         for name, links in ("above.html", 3), ("elsewhere/page.html", 0):
@@ -320,6 +335,19 @@ class ForCi(InScratch):
             self.assertTrue(os.path.exists(self.path("junit.xml")) and os.path.exists(self.path("wringer-findings/index.html")))
             return json.loads(pathlib.Path(self.path("wringer-findings/summary.json")).read_text(encoding="utf-8"))["runs"]
         self.assertEqual((runs(), runs("sweep")), (3, 1))
+
+    def ci_script(self, *words):
+        return subprocess.run([f"{test_util.SOURCE}/scripts/ci/wringer-ci", *words], cwd=self.path(""), text=True,
+                              env={**os.environ, "WRINGER": test_util.WRINGER}, capture_output=True, check=False)
+
+    def test_ci_script_refuses_to_run_without_a_scenario(self):
+        for words in [], ["--runs", "1"], ["", "--runs", "1"], ["sweep", "--runs", "1"]:
+            done = self.ci_script(*words)
+            self.assertEqual(done.returncode, 2, words)
+            self.assertIn("needs a scenario", done.stderr)
+
+    def test_ci_script_accepts_other_seeds_than_those_of_the_commit(self):
+        self.assertIn("2 runs", self.ci_script("sweep", self.tiny, "--seeds", "4..5").stdout)
 
     def test_inconclusive_sweep_is_a_failure_in_junit_output(self):
         junit = self.path("out.xml")
