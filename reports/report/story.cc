@@ -277,7 +277,12 @@ std::string MissingWriteReason(const ReportWriteCopy& copy,
                             : "had never synced the write to its disk";
   }
   if (copy.end.empty() || copy.to_ns > at_ns) return "";
-  return absl::StrCat("had lost the write at ", TimestampText(copy.to_ns));
+  return absl::StrCat("had lost the write at ", TimestampText(copy.to_ns),
+                      copy.end == "discarded"
+                          ? ", when other log entries replaced it"
+                      : copy.end == "replaced" ? ", when a snapshot replaced it"
+                      : copy.end == "erased"   ? ", with its disk"
+                                               : ", in a crash");
 }
 
 // Among the faults of the story up to `at_ns`, returns the last one that hit
