@@ -179,11 +179,11 @@ SettingTrials SettingTrialsFor(const Scenario& scenario) {
 }
 
 ShrunkFrom ShrunkFromOf(const RunResult& original, bool complete) {
-  const auto fired =
+  const auto faults =
       absl::c_count_if(original.ledger.entries(), [](const LedgerEntry& entry) {
-        return entry.fired && entry.fault.kind != FaultKind::kHeal;
+        return entry.fault.kind != FaultKind::kHeal;
       });
-  return {original.seed, std::uint64_t(fired),
+  return {original.seed, std::uint64_t(faults),
           original.metrics.operations.called, complete};
 }
 

@@ -160,7 +160,7 @@ struct KnownSpec {
 // The run from which a capsule was shrunk.
 struct ShrunkFrom {
   std::uint64_t seed = 0;
-  std::uint64_t faults = 0;  // that fired
+  std::uint64_t faults = 0;  // without heals
   std::uint64_t operations = 0;
   bool complete = false;  // false: the budget ran out
 

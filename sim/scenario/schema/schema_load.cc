@@ -477,7 +477,7 @@ const Table& ShrunkFromTable() {
   static const Table kTable = Section<S>(
       "The run from which this one was shrunk.",
       {Value<SeedCodec, &S::seed>("seed", "its seed"),
-       Value<Count64, &S::faults>("faults", "number of faults that fired"),
+       Value<Count64, &S::faults>("faults", "number of faults"),
        Value<Count64, &S::operations>("operations", "number of operations"),
        Value<FlagCodec, &S::complete>(
            "complete", "false if the budget for shrinking ran out")});
