@@ -281,7 +281,7 @@ struct MemberTraits<T C::*> {
 // returns a reference.
 template <typename Object>
 Object& Follow(Object& object) {
-  return object;
+  return object;  // NOLINT(bugprone-return-const-ref-from-parameter)
 }
 template <auto kFirst, auto... kRest, typename Object>
 auto& Follow(Object& object) {

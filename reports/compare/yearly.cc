@@ -1,6 +1,7 @@
 #include "reports/compare/yearly.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -54,8 +55,8 @@ double LossRateOfCopyset(const FailureRates& rates, std::uint32_t disks) {
 std::string YearsText(double years) {
   if (years < 10 || years > 1e15) return absl::StrFormat("%.2g", years);
   std::uint64_t unit = 1;
-  for (; years >= 100; years /= 10) unit *= 10;
-  return CountText(std::uint64_t(years + 0.5) * unit);
+  while (years >= 100.0 * double(unit)) unit *= 10;
+  return CountText(std::uint64_t(std::llround(years / double(unit))) * unit);
 }
 
 std::string TimeOf(double seconds) {
@@ -67,9 +68,9 @@ std::string TimeOf(double seconds) {
 // Prints enough digits to show two after the leading nines, as in 99.99942.
 std::string AvailabilityText(double outage_seconds) {
   const double lost = 100 * outage_seconds / kSecondsPerYear;
-  int digits = 1;
-  for (double step = 1; step > lost && digits < 9; step /= 10) ++digits;
-  return absl::StrFormat("%.*f %%", digits, 100 - lost);
+  std::uint32_t digits = 1;
+  while (digits < 9 && lost * Power(10, digits - 1) < 1) ++digits;
+  return absl::StrFormat("%.*f %%", int(digits), 100 - lost);
 }
 
 }  // namespace

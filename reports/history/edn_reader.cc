@@ -139,11 +139,9 @@ class EdnStream::Parser {
     while (!AtEnd()) {
       if (IsSpace(Peek()) && !(json_ && Peek() == ',')) {
         Next();
-      } else if (json_) {
-        return true;
-      } else if (Peek() == ';') {
+      } else if (!json_ && Peek() == ';') {
         while (!AtEnd() && Peek() != '\n') ++at_;
-      } else if (Peek() == '#' && Peek(1) == '_') {
+      } else if (!json_ && Peek() == '#' && Peek(1) == '_') {
         at_ += 2;
         Edn ignored;
         if (!SkipBlank(depth + 1) || !ParseForm(&ignored, depth + 1))

@@ -21,8 +21,8 @@ class Interner {
   // The keys of `ids_` point into `texts_`, so a copy must build its own map.
   Interner(const Interner& other) { *this = other; }
   Interner& operator=(const Interner& other);
-  Interner(Interner&&) = default;
-  Interner& operator=(Interner&&) = default;
+  Interner(Interner&&) noexcept = default;
+  Interner& operator=(Interner&&) noexcept = default;
 
   // Returns the number of `text`. A new text gets the next free number.
   std::uint32_t Intern(Slice text);

@@ -94,7 +94,7 @@ class CollectionChecker {
                                              " must return a set or a vector"));
   }
 
-  void Add(const char* kind, const ForeignCall* call, std::string what,
+  void Add(const char* kind, const ForeignCall* call, const std::string& what,
            const char* rule) {
     Finding finding{.kind = kind, .key_text = PrintableText(calls_[0].key)};
     if (call != nullptr) {
@@ -102,7 +102,7 @@ class CollectionChecker {
       finding.lines = {call->line};
       finding.AddSentence(TextOf(*call), ".");
     }
-    finding.AddSentence(std::move(what));
+    finding.AddSentence(what);
     finding.AddSentence("Violated property: ", rule, ".");
     result_.AddExample(std::move(finding));
   }

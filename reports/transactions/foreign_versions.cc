@@ -202,7 +202,7 @@ void ForeignVersions::ReadList(StepRef at, KeyUse* use) {
   if (!read.wrong && use->read != kNoStep) {
     const Read& first = reads_[use->read];
     if (list == ListOf(first.step).subspan(0, first.count)) return;
-    RecordAnomaly({Anomaly::kNonRepeatableRead, at, first});
+    RecordAnomaly({Anomaly::kNonRepeatableRead, at, first.ref()});
     read.wrong = true;
   }
   if (!read.wrong) use->read = static_cast<std::uint32_t>(reads_.size());
@@ -244,12 +244,12 @@ void ForeignVersions::CheckSource(StepRef at, std::uint32_t value,
   } else if (history_.txns[write.txn].line == 0) {
     ++unknown_sources_;
   } else if (history_.txns[write.txn].outcome == Outcome::kFail) {
-    RecordAnomaly({Anomaly::kG1a, at, write, value});
+    RecordAnomaly({Anomaly::kG1a, at, write.ref(), value});
   } else if (write.txn == at.txn) {
     if (write.step > at.step)
-      RecordAnomaly({Anomaly::kFutureRead, at, write, value});
+      RecordAnomaly({Anomaly::kFutureRead, at, write.ref(), value});
   } else if (newest && !write.last) {
-    RecordAnomaly({Anomaly::kG1b, at, write, value});
+    RecordAnomaly({Anomaly::kG1b, at, write.ref(), value});
   }
 }
 
@@ -282,7 +282,7 @@ void ForeignVersions::FindLostWrites() {
       }
       if (read->fits ? WriteOf(step.key, step.value).place == kNeverRead
                      : !in_last.contains(PackPair(step.key, step.value))) {
-        RecordAnomaly({Anomaly::kLostWrite, *read, {i, j}, step.value});
+        RecordAnomaly({Anomaly::kLostWrite, read->ref(), {i, j}, step.value});
       }
     }
   }

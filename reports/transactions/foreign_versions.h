@@ -25,6 +25,9 @@ inline constexpr std::uint32_t kNoStep = ~std::uint32_t{0};
 struct StepRef {
   std::uint32_t txn = kNoTxn;
   std::uint32_t step = kNoStep;  // index in ForeignTxns::steps
+
+  // The reference alone, without the members of a derived type.
+  StepRef ref() const { return *this; }
 };
 
 // A read that is an anomaly by itself.

@@ -124,7 +124,8 @@ absl::Status Campaign::EndPart() const {
   const std::string fresh = results_->RecordPath(-1) + ".new";
   std::error_code error;
   if (!(std::ofstream(fresh)
-        << next_job_ << ' ' << plan_.scenarios().size() << std::endl)) {
+        << next_job_ << ' ' << plan_.scenarios().size() << '\n'
+        << std::flush)) {
     return absl::UnavailableError(absl::StrCat("cannot write ", fresh));
   }
   std::filesystem::rename(fresh, results_->EndPath(*options_.part), error);

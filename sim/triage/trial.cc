@@ -169,7 +169,7 @@ Trial TrialOf(const JudgedRun& run, const TargetFailure& target) {
 // The figures, then a line "ID" for each operation and "AT EFFECTIVE ID" for
 // each fault.
 std::string EncodeTrial(const Trial& trial) {
-  const TrialMetrics figures = trial;
+  const TrialMetrics& figures = trial;
   std::string bytes(reinterpret_cast<const char*>(&figures), sizeof(figures));
   for (const std::uint64_t id : trial.story) absl::StrAppend(&bytes, id, "\n");
   for (const auto& [id, fault] : trial.fired)

@@ -163,7 +163,7 @@ reports::CheckOptions RequiredChecks(const Scenario& scenario,
   const std::optional<Nanos> bound = StalenessBound(scenario, allowed);
   if (bound && (expect.staleness || !ClocksWrongFrom(result))) {
     options.checks.push_back(Check::kStaleness);
-    options.staleness.ns = *bound;
+    options.staleness.ns = bound;
     require(Check::kStaleness);
   }
   return options;
@@ -296,7 +296,7 @@ class SafetyRules {
     MarkSessionChecksGuaranteed(sessions, &checks);
     reports::AddTransactionChecks(before, TxnLevelOf(scenario_, always),
                                   &checks);
-    ReplaceWaivedChecks(std::move(checks));
+    ReplaceWaivedChecks(checks);
   }
 
   // If a fault has ended the guarantee of bounded reads, checks the reads
@@ -313,7 +313,7 @@ class SafetyRules {
                  ClocksWrongFrom(result_).value_or(reports::kNeverNs)));
     reports::CheckOptions options;
     options.checks = options.guaranteed = {Check::kStaleness};
-    options.staleness.ns = *bound;
+    options.staleness.ns = bound;
     CheckResult check = std::move(reports::CheckHistory(before, options)[0]);
     if (check.status != CheckStatus::kViolated) return;
     verdict_.checks.push_back(std::move(check));
@@ -322,12 +322,12 @@ class SafetyRules {
   // `checks` have judged the part of the history that no fault waives. If one
   // of them shows a broken guarantee, it replaces the waived result of the same
   // check for the whole history.
-  void ReplaceWaivedChecks(std::vector<CheckResult> checks) {
-    for (CheckResult& check : checks) {
+  void ReplaceWaivedChecks(const std::vector<CheckResult>& checks) {
+    for (const CheckResult& check : checks) {
       if (!check.guaranteed || check.status != CheckStatus::kViolated) continue;
       for (CheckResult& whole : verdict_.checks) {
         const bool waived = whole.id == check.id && !whole.guaranteed;
-        if (waived) whole = std::move(check);
+        if (waived) whole = check;
       }
     }
   }

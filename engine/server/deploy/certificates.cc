@@ -110,7 +110,7 @@ absl::StatusOr<std::string> NewCertificate(const std::string& authority,
                                  std::pair(name + ".key", "node.key"),
                                  std::pair(std::string("ca.pem"), "ca.pem")}) {
     WR_ASSIGN_OR_RETURN(const std::string text,
-                        posix::ReadFile(authority + "/" + made));
+                        posix::ReadFile(absl::StrCat(authority, "/", made)));
     files += FileLine(as, text);
   }
   fs::remove(authority + "/" + name + ".key", error);  // only the node needs it

@@ -55,6 +55,7 @@ class RequestSender final : public client::GroupAccess, private OperationSink {
 // A task that asks each group for its part.
 class GroupTask : public Task {
  public:
+  ~GroupTask() override { pages_->Leave(); }
   virtual void OnPart(client::Completion& completion) = 0;
 
  protected:
@@ -63,7 +64,6 @@ class GroupTask : public Task {
         gateway_(gateway),
         protocol_(caller.protocol),
         pages_(new RequestSender(gateway, caller.lane_hint, this)) {}
-  ~GroupTask() override { pages_->Leave(); }
 
   Gateway* const gateway_;
   const int protocol_;

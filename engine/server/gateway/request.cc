@@ -75,6 +75,7 @@ std::string ReadSetOptions(const CommandInfo& command, const Parser& arguments,
   for (std::size_t i = 3; i < arguments.size(); ++i) {
     const std::string word = absl::AsciiStrToUpper(arguments[i]);
     const bool free = op->when == Op::When::kAlways && !op->compares();
+    const bool has_expiry = op->kind == Op::Kind::kPutWithExpiry;
     const Op::Match::Kind match = MatchOf(word);
     if (word == "NX" && free) {
       op->when = Op::When::kAbsent;
@@ -86,12 +87,10 @@ std::string ReadSetOptions(const CommandInfo& command, const Parser& arguments,
       if (!error.empty()) return error;
     } else if (word == "GET") {
       op->returns_old = true;
-    } else if (op->kind == Op::Kind::kPutWithExpiry) {
-      return "ERR syntax error";  // only one expiry option is allowed
-    } else if (word == "KEEPTTL") {
+    } else if (word == "KEEPTTL" && !has_expiry) {
       op->kind = Op::Kind::kPutWithExpiry;
     } else if (const auto unit = UnitOf(word);
-               unit && i + 1 < arguments.size()) {
+               unit && !has_expiry && i + 1 < arguments.size()) {
       op->kind = Op::Kind::kPutWithExpiry;
       std::string error =
           ParseExpiryTime(command, arguments[++i], *unit, now, 1, op);

@@ -36,6 +36,7 @@ struct Caller {
   wire::WriteLevel write_level;
 };
 
+// NOLINTNEXTLINE(*-virtual-class-destructor): only a task may delete itself
 class Task {
  public:
   Task(const Task&) = delete;

@@ -247,12 +247,12 @@ absl::Status MemoryEngine::Begin() {
   progress_ = std::move(progress);
   if (TraceEnabled()) Trace("storage.checkpoint", "begins");
   auto writer = StartFile(progress_->header, progress_->temporary);
-  if (writer.ok()) {
-    progress_->writer = *std::move(writer);
-  } else {
+  if (!writer.ok()) {
     AbandonCheckpoint();
+    return writer.status();
   }
-  return writer.status();
+  progress_->writer = *std::move(writer);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::unique_ptr<CheckpointWriter>> MemoryEngine::StartFile(

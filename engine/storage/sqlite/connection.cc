@@ -357,7 +357,8 @@ absl::Status Connection::CheckpointWal() {
   const bool syncs = options_.synchronous != Synchronous::kOff;
   if (code == SQLITE_OK && copied < frames && syncs) {
     sqlite3_file* log = nullptr;
-    sqlite3_file_control(db_, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
+    sqlite3_file_control(db_, "main", SQLITE_FCNTL_JOURNAL_POINTER,
+                         static_cast<void*>(&log));
     code = log->pMethods->xSync(log, SQLITE_SYNC_NORMAL);
   }
   return code == SQLITE_OK ? absl::OkStatus() : Error(code);

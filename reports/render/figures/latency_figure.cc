@@ -33,7 +33,7 @@ std::string LatencyPlot(const std::vector<TimedCall>& calls,
   }
   std::int64_t floor = 1;
   while (10 * floor <= std::min(low, high)) floor *= 10;
-  const int decades = int(std::log10(double(high / floor))) + 1;
+  const int decades = int(std::log10(double(high) / double(floor))) + 1;
   const auto x = [&](std::int64_t ns) {
     return kLeft + int(kWidth * double(std::clamp(ns, from, to) - from) /
                        double(to - from));

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cmath>
 #include <filesystem>
 #include <set>
 
@@ -28,7 +29,7 @@ constexpr std::pair<Slice, Slice> kScriptRunners[] = {
     {".py", "python3"}, {".js", "node"}, {".rb", "ruby"}, {".sh", "sh"}};
 
 std::string Microseconds(double seconds) {
-  return absl::StrCat(static_cast<std::int64_t>(seconds * 1e6 + 0.5), "us");
+  return absl::StrCat(std::llround(seconds * 1e6), "us");
 }
 
 std::string RangeOf(double low_seconds, double high_seconds) {
@@ -131,7 +132,7 @@ bool AddLoadSettings(const MaelstromOptions& options, Settings* out) {
     return false;
   }
   out->push_back(absl::StrCat(
-      "maelstrom.availability=", static_cast<int>(share * 1e6 + 0.5), "ppm"));
+      "maelstrom.availability=", std::llround(share * 1e6), "ppm"));
   return true;
 }
 

@@ -110,7 +110,7 @@ std::optional<ProgramCrash> StaleMtimeFinder::Apply(
   const std::optional<std::size_t> first = first_write_[crash.operation];
   if (!first || (crash.file_systems & file_systems_) == 0) return std::nullopt;
   ProgramCrash changed = crash;
-  changed.times = *first;
+  changed.times = first;
   changed.file_systems &= file_systems_;
   return changed;
 }

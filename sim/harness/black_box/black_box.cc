@@ -141,12 +141,11 @@ ServiceRequirement BlackBox::RequiredService(const FaultState& faults) {
   required.recovery_time +=
       static_cast<Nanos>(trouble.nodes.size()) *
       std::min(scenario().run.settle, scenario().workload.timeout);
-  if (trouble.clients || working == 0) {
-    required.waiver = Waiver::kNeedsNodes;
-  } else if (serves == ServiceExpectation::kWithMajority &&
-             2 * working <= servers_.size()) {
+  const bool unreachable = trouble.clients || working == 0;
+  if (!unreachable && serves == ServiceExpectation::kWithMajority &&
+      2 * working <= servers_.size()) {
     required.waiver = Waiver::kNoMajority;
-  } else if (lingers || !trouble.gray.empty()) {
+  } else if (unreachable || lingers || !trouble.gray.empty()) {
     required.waiver = Waiver::kNeedsNodes;
   }
   return required;

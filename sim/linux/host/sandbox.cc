@@ -298,7 +298,8 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
   if (shared == MAP_FAILED)
     return StartError("map a file", errno, kKernelRemedy);
   shared_ = static_cast<char*>(shared);
-  page_ = static_cast<SharedPage*>(static_cast<void*>(shared_ + kVdsoBytes));
+  void* const after_vdso = shared_ + kVdsoBytes;
+  page_ = static_cast<SharedPage*>(after_vdso);
   PrepareProgram(init_, "");
 
   const std::int64_t hub =

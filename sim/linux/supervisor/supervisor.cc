@@ -49,7 +49,8 @@ std::vector<std::string> SplitWords(Slice command) {
   for (std::size_t i = 0; i < command.size(); ++i) {
     char c = command[i];
     const bool escaped = c == '\\' && quote != '\'' && i + 1 < command.size();
-    if (escaped && (c = command[++i]) == '\n') continue;
+    if (escaped) c = command[++i];
+    if (escaped && c == '\n') continue;
     if (!escaped && quote == 0 &&
         absl::ascii_isspace(static_cast<unsigned char>(c))) {
       in_word = false;

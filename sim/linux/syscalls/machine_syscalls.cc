@@ -66,8 +66,8 @@ Outcome Getrusage(Thread& thread) {
 
 // The real call runs with IPC_NOWAIT, and again after every change.
 Outcome Semop(Thread& thread) {
-  constexpr std::size_t kMaxOperations =
-      sizeof(SharedPage::scratch) / sizeof(sembuf);
+  constexpr std::size_t kScratchBytes = sizeof(SharedPage::scratch);
+  constexpr std::size_t kMaxOperations = kScratchBytes / sizeof(sembuf);
   const auto count = std::uint32_t(thread.arg(2));
   if (count > kMaxOperations) {
     return thread.Refuse("semop with too many operations", E2BIG);

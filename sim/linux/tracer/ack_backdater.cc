@@ -46,7 +46,7 @@ pid_t IdInStatus(pid_t thread, const std::string& name) {
   const std::string text = ReadText(absl::StrCat("/proc/", thread, "/status"));
   const std::size_t at = text.find(absl::StrCat("\n", name, ":"));
   if (at == std::string::npos) return 0;
-  return std::atoi(text.c_str() + at + name.size() + 2);
+  return pid_t(std::strtol(text.c_str() + at + name.size() + 2, nullptr, 10));
 }
 
 bool HasBothEnds(pid_t thread, const std::string& pipe) {

@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
@@ -163,13 +164,14 @@ std::vector<OpenFile> SyscallFaultInjector::OpenDescriptorsOf(
     if (entries == nullptr) continue;
     while (const dirent* entry = ::readdir(entries)) {
       struct stat stat;
-      if (entry->d_name[0] == '.' ||
+      int descriptor = 0;
+      if (!absl::SimpleAtoi(entry->d_name, &descriptor) ||
           ::fstatat(::dirfd(entries), entry->d_name, &stat, 0) != 0) {
         continue;
       }
       const MirrorFile* open = mirror_.Find(KeyOf(stat));
       if (open == nullptr || (file != 0 && open->number != file)) continue;
-      found.push_back({process, std::atoi(entry->d_name)});
+      found.push_back({process, descriptor});
     }
     ::closedir(entries);
   }

@@ -197,6 +197,7 @@ SyscallReader::Position SyscallReader::PositionOf(pid_t thread,
   Position position;
   std::uint64_t offset = 0;
   unsigned flags = 0;
+  // NOLINTNEXTLINE(cert-err34-c): the kernel's numbers are in range
   if (std::sscanf(text.c_str(), "pos: %" SCNu64 " flags: %o", &offset,
                   &flags) == 2) {
     position.offset = offset;
@@ -215,6 +216,7 @@ MirrorFile* SyscallReader::FileMappedAt(pid_t thread, std::uint64_t address,
     char mode[5] = "";
     unsigned device[2] = {};
     std::uint64_t inode = 0;
+    // NOLINTNEXTLINE(cert-err34-c): the kernel's numbers are in range
     if (std::sscanf(maps.c_str() + at,
                     "%" SCNx64 "-%" SCNx64 " %4s %" SCNx64 " %x:%x %" SCNu64,
                     &low, &high, mode, offset, &device[0], &device[1],

@@ -203,7 +203,8 @@ class Tracer {
     if (::pipe2(start_gate, O_CLOEXEC) != 0) {
       return absl::InternalError(absl::StrCat("pipe: ", std::strerror(errno)));
     }
-    SandboxOptions sandbox{options_};
+    const ShellCommand& command = options_;
+    SandboxOptions sandbox{command};
     // The tracer must see each acknowledgement when the program prints it, not
     // later when a buffer is full.
     if (printed_ != nullptr) {

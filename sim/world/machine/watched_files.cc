@@ -101,7 +101,7 @@ class WatchedFiles final : public env::FileSystem {
     std::unique_ptr<env::File> file;
     const auto call = [&] {
       auto result = files_->Open(path, options);
-      if (result.ok()) file = *std::move(result);
+      if (result.ok()) file = std::move(*result);
       return result.status();
     };
     const absl::Status opened = CallAndReport(
