@@ -23,8 +23,9 @@ target_link_options(
     -mexec-model=reactor -lwasi-emulated-signal -lwasi-emulated-mman -lwasi-emulated-process-clocks
     # Nothing may be inlined before asyncify, because it needs the functions that
     # switch: without -O0 clang starts wasm-opt itself. Demangled names have
-    # commas, which the lists of asyncify cannot have.
-    -O0 -Wl,-O2 -Wl,--no-demangle -Wl,--strip-debug -Wl,--gc-sections
+    # commas, which the lists of asyncify cannot have. With two dashes, clang
+    # would not pass -no-demangle to the linker.
+    -O0 -Wl,-O2 -Wl,-no-demangle -Wl,--strip-debug -Wl,--gc-sections
     # wasm-ld runs the constructor that registers our database only if it is used.
     -Wl,--export=wringer_kv_system
     -Wl,--stack-first -Wl,-z,stack-size=1048576)
@@ -43,7 +44,7 @@ set(simulator ${PROJECT_BINARY_DIR}/simulator.wasm)
 add_custom_command(
   OUTPUT ${simulator}
   COMMAND python3 ${PROJECT_SOURCE_DIR}/scripts/cmake/wasi/functions_that_never_wait.py
-          llvm-nm-19 ${never_wait} ${archives} ${system}
+          llvm-nm-19 $<TARGET_FILE:playground_program> ${never_wait} ${archives} ${system}
   COMMAND
     wasm-opt $<TARGET_FILE:playground_program> -o ${simulator} --enable-bulk-memory
     --enable-sign-ext --enable-mutable-globals --enable-nontrapping-float-to-int

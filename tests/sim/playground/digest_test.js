@@ -1,20 +1,33 @@
 // The simulator in a browser runs what the native one runs: the same scenario
-// and seed give the same digest, for every scenario of the gallery.
+// and seed give the same digest, for every scenario of the gallery, and for
+// generated designs. Those show a function that waits although
+// functions_that_never_wait.py lists it.
 //
-// SCENARIOS=a.toml,b.toml names others.
+// SCENARIOS=a.toml,b.toml names other scenarios.
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { before, test } from 'node:test';
+import { execFile, execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { Simulator } from '../../../sim/playground/page/src/wasi.js';
 import { folder, root, wringer } from './site.js';
 
 const gallery = 'scenarios/gallery';
-const files = process.env.SCENARIOS?.split(',')
-  ?? readdirSync(join(root, gallery)).filter((name) => name.endsWith('.toml')).map((name) => `${gallery}/${name}`);
+const scratch = mkdtempSync(join(tmpdir(), 'wringer-'));
+after(() => rmSync(scratch, { recursive: true }));
+
+function generated(number) {
+  const file = join(scratch, `generated-${number}.toml`);
+  writeFileSync(file, execFileSync(wringer, ['scenario', 'dump', '--swarm', '--seed', String(number)]));
+  return file;
+}
+
+const files = process.env.SCENARIOS?.split(',') ?? [
+  ...readdirSync(join(root, gallery)).filter((name) => name.endsWith('.toml')).map((name) => `${gallery}/${name}`),
+  ...Array.from({ length: 200 }, (_, i) => generated(i + 1))];
 const seed = '7';
 let simulator;  // one for all, as in the browser
 
@@ -31,7 +44,7 @@ async function nativeDigest(file) {
 }
 
 for (const file of files) {
-  const text = readFileSync(join(root, file), 'utf8');
+  const text = readFileSync(resolve(root, file), 'utf8');
   // SQLite is not part of the WebAssembly program, and the message says so.
   const name = text.match(/engine *= *"sqlite"/) ? `${file}: is refused` : file;
   test(name, async () => {
