@@ -227,6 +227,12 @@ class DefaultOutput(test_util.InScratch):
             self.assertIn("bottleneck", text)
             self.assertNotIn("Recommended", text)
 
+    def test_footer_names_the_settings_that_compare_has_chosen(self):
+        def output(*words):
+            return " ".join(test_util.wringer("compare", self.tiny, "--seeds", "1", "--axis", "wal.sync=group,every", *words).stdout.split())
+        self.assertIn("Settings: cluster.server_tuning=true, workload.protocol=library.", output())
+        self.assertIn("Settings: cluster.server_tuning=false,", output("--set", "cluster.server_tuning=false"))
+
     def test_recommendation_warns_if_the_design_may_lose_writes(self):
         _, data = compare(self.tiny, "--seeds", "6", "--axis", "wal.sync=group,none", "--best", "write_p50",
                           "--set", "replication.primary_backup.acked_by=remote-write")

@@ -66,7 +66,7 @@ class Regressions(Project):
         self.summary(0, ".", "--seeds", "1")
 
     def test_keep_rejects_a_passing_run(self):
-        self.assertIn("nothing to keep", self.call(2, "keep", "tiny.toml", "--seed", "1"))
+        self.assertRegex(self.call(2, "keep", "tiny.toml", "--seed", "1"), "nothing to keep.*`fuzz` has found, give its name")
 
     def test_sweep_reports_saved_regressions_orphaned_by_a_scenario_rename(self):
         self.call(0, "keep", self.write("s.toml", BROKEN), "--seed", "7")

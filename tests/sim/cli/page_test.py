@@ -120,6 +120,14 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
 """)
         self.assertRegex(data_of(page)["what"], "^The preload wrote")
 
+    def test_report_says_how_the_new_leader_lost_the_write(self):
+        page = page_of_text(RAFT + """cluster.nodes = 1
+workload.keys.count = 200
+wal.sync = "none"
+faults.timeline = [{ at = "2s", do = "power-loss", node = "all", keep = "0%", for = "100ms" }]
+""")
+        self.assertIn("had lost the write at 2.000 s, in a crash", data_of(page)["why"])
+
     def test_report_does_not_cite_a_later_event_as_the_cause(self):
         data = data_of(page_of(
             "scenarios/controls/primary-backup-async-unfenced-reconfiguration.toml",
