@@ -579,6 +579,32 @@ class DeployTest(RealTest):
                          ["missing"] * 3)
 
 
+class ClusterModeTest(RealTest):
+    def test_followers_redirect_to_the_leader_that_all_descriptions_name(self):
+        cluster = self.cluster
+        cluster.settings.append("deployment.redirect=true")
+        cluster.deploy("up")
+
+        # A real node may lose its leadership at any time, so all is asked again until it agrees.
+        def agrees():
+            leader = cluster.await_leader()
+            port = cluster.port_of(leader)
+            client = Client(cluster.port_of("n2" if leader == "n1" else "n1"))
+            try:
+                redirection, nodes, shards, info = (client.ask(*words.split()) for words in (
+                    "SET foo v", "CLUSTER NODES", "CLUSTER SHARDS", "CLUSTER INFO"))
+            finally:
+                client.close()
+            lines = [line.split() for line in nodes.splitlines()]
+            members = [dict(zip(member[::2], member[1::2])) for member in shards[0][3]]
+            return (f"MOVED 12182 127.0.0.1:{port}" in str(redirection)  # Redis has "foo" in this slot
+                    and [line[1:3] + line[-1:] for line in lines[:1]] == [[f"127.0.0.1:{port}@{port}", "master", "0-16383"]]
+                    and sorted(line[2] for line in lines[1:]) == ["myself,slave", "slave"]
+                    and [one["role"] for one in members] == ["master", "replica", "replica"] and members[0]["port"] == port
+                    and "cluster_state:ok" in info and "cluster_known_nodes:3" in info)
+        wait_for("the same leader in all replies", agrees)
+
+
 class NewKeys:
     """Threads that write each key once. An unknown write of a leaderless
     cluster may take effect late, so a second write could be replaced by it."""

@@ -247,6 +247,20 @@ class WringerdTest(unittest.TestCase):
                          cli("CLUSTER", "KEYSLOT", "user"))
         self.assertEqual(cli("-c", "SET", "k", "v"), "OK")
 
+    def test_command_describes_where_the_keys_of_a_command_are(self):
+        cli = self.node.cli
+        self.assertEqual(cli("COMMAND", "INFO", "mset").split()[:6], ["mset", "-3", "write", "1", "-1", "2"])
+        self.assertEqual(cli("COMMAND", "INFO", "get").split()[:6], ["get", "2", "readonly", "1", "1", "1"])
+        for words, reply in [("MSET a 1 b 2", "a\nb"), ("SET k v EX 1", "k"), ("RENAME a b", "a\nb"),
+                             ("PING", "ERR The command has no key arguments"), ("NOSUCH k", "ERR Invalid command specified"),
+                             ("GET", "ERR Invalid number of arguments specified for command")]:
+            self.assertEqual(cli("COMMAND", "GETKEYS", *words.split()).strip(), reply, words)
+
+    def test_time_returns_the_wall_clock(self):
+        before = time.time()
+        seconds, microseconds = map(int, self.node.cli("TIME").split())
+        self.assertTrue(before - 1 <= seconds + microseconds / 1e6 <= time.time() + 1)
+
     def test_read_modify_write_commands_return_correct_replies(self):
         cli = self.node.cli
         for words, reply in [

@@ -289,6 +289,30 @@ TEST(PrimaryBackupNodes, ShipTheLogAndConverge) {
   EXPECT_EQ(cluster.recorder().states_differ, 0u);
 }
 
+TEST(PrimaryBackupNodes, LaggingBackupCatchesUpFromThePrimarysDisk) {
+  TestClusterOptions options{.model = "primary_backup", .nodes = 2};
+  options.adjust = [](ReplicaOptions* node) {
+    node->replication.primary_backup.ack = replication::AckRule::kAsync;
+    node->replication.primary_backup.failover =
+        replication::FailoverRule::kNone;
+  };
+  constexpr NodeId kPrimary{1};
+  constexpr NodeId kBackup{2};
+  TestCluster cluster(options);
+  cluster.BootAll();
+  cluster.Put("k", "v");
+  cluster.Kill(kBackup);
+  // More entries than the primary keeps in memory.
+  for (int i = 0; i < 4200; ++i) cluster.Put("k", std::to_string(i));
+  cluster.Boot(kBackup);
+  EXPECT_TRUE(cluster.RunUntil([&] {
+    return cluster.node(kBackup).Inspect().state_digest ==
+           cluster.node(kPrimary).Inspect().state_digest;
+  }));
+  // A snapshot would have moved the start of the log.
+  EXPECT_EQ(cluster.node(kBackup).Inspect().log_base.index, LogIndex{0});
+}
+
 TEST(QuorumNodes, RejectAWriteLevelAboveTheReplicaCount) {
   TestClusterOptions options{.model = "quorum", .nodes = 3};
   options.adjust = [](ReplicaOptions* node) { node->engine.journal = true; };

@@ -55,6 +55,16 @@ class FirstSteps(InScratch):
             self.assertEqual(copy.read(), original.read())
         self.assertIn("Wrote 0 files", self.call(0, "init", "gallery"))
 
+    def test_scenario_list_names_each_file_and_marks_those_with_errors(self):
+        self.write("broken.toml", "nmae = 1\n")
+        self.assertRegex(self.call(2, "scenario", "list", "."), r"broken.toml +has errors\n\S*tiny.toml +tiny\n")
+
+    def test_mutants_lists_the_planted_bugs_that_mention_a_word(self):
+        listed = self.call(0, "mutants", "lease")
+        self.assertIn("lease_on_wall_clock   as in tikv#964", listed)
+        self.assertNotIn("wal_ack_before_sync", listed)
+        self.assertIn("no planted bug", self.call(2, "mutants", "zebra"))
+
     def test_fault_without_an_id_gets_one_derived_from_its_type(self):
         path = self.write("crashes.toml", CRASHES)
         dump = self.call(0, "scenario", "dump", path, "--set", "faults.timeline.crash-3.at=120ms")

@@ -2,7 +2,10 @@
 
 Usage: histories_test.py PATH_OF_WRINGER SOURCE_DIR
 """
+import collections
 import json
+import pathlib
+import re
 import sys
 import unittest
 
@@ -149,6 +152,20 @@ class Histories(test_util.InScratch):
         self.expect(FAIL, history, "--model", "set", "--html", page, says="1 more example")
         with open(page, encoding="utf-8") as file:
             self.assertIn("<h1>Check failed: element lost</h1>", file.read())
+
+    def test_html_report_plots_the_latency_of_each_call(self):
+        # Calls of 1 ms and of 100 ms, and one without a response.
+        events = [(i * 10**9 + delay, kind) for i in range(30) for delay, kind in (
+            (0, "invoke"), (10**8 if i % 2 else 10**6, "ok" if i < 29 else "info"))]
+        history = "".join(f"{{:process 0 :type :{kind} :f :write :value 1 :time {at}}}\n" for at, kind in events)
+        history += "{:process 1 :type :invoke :f :read :time 40000000000}\n{:process 1 :type :ok :f :read :value 1 :time 40001000000}\n"
+        self.expect(PASS, history, *REGISTER, "--html", self.path("report.html"))
+        page = pathlib.Path(self.path("report.html")).read_text(encoding="utf-8")
+
+        def heights(kind):
+            return collections.Counter(re.findall(r"M\d+ (\d+)h0", re.search(f'class="{kind}" d="([^"]*)"', page)[1]))
+        self.assertEqual(sorted(heights("dots").values()), [14, 16])
+        self.assertEqual(list(heights("dots bad").values()), [1])
 
     def test_read_inside_redis_multi_is_accepted_without_a_writer_id(self):
         self.expect(PASS, own(

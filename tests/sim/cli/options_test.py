@@ -255,6 +255,18 @@ class Progress(InScratch):
         # Nothing of that is in a file.
         self.assertNotIn("simulated", wringer(*long).stderr)
 
+    def test_sweep_on_a_terminal_shows_its_progress_against_the_budget(self):
+        main, side = pty.openpty()
+        with subprocess.Popen([test_util.WRINGER, "sweep", self.tiny, "--for", "1h", "--jobs", "1", "--out", self.results],
+                              stdout=subprocess.DEVNULL, stderr=side, env=test_util.environment()) as child:
+            os.close(side)
+            shown = b""
+            while b"real time" not in shown:
+                shown += os.read(main, 1 << 16)
+            child.terminate()
+        os.close(main)
+        self.assertRegex(shown.decode(), r"\d:\d\d / (1:00|60):00 +[\d,]+ runs +\d+/s")
+
 
 class LogComponents(InScratch):
     """Every part that --log offers writes trace lines."""

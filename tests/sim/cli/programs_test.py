@@ -274,6 +274,13 @@ class Scenarios(WithPrograms):
         for text in "✓ a checked once", "b not reached in this run", "✗ assertion failed: c n1 at 1 s: the reason":
             self.assertIn(text, said)
 
+    @test_util.needs("ss", "iproute2")
+    def test_ss_and_ip_describe_the_simulated_network(self):
+        self.run_text(0, SHELL + 'run = "exec python3 -m http.server 8000"\nready = { port = 8000 }\n' + "".join(
+            f'[[commands]]\nname = "{name}"\nat = "end"\nnode = "n1"\nrun = "{command}"\n' for name, command in (
+                ("listening", "ss -tln | grep 'LISTEN.*0.0.0.0:8000'"), ("no udp", "! ss -uln | grep 8000"),
+                ("routes", "ip route | grep '^default dev eth0'"))))
+
     def test_simulated_time_advances_while_no_program_has_a_pending_timer(self):
         self.run_text(0, 'system = "programs"\nname = "idle"\nrun = { length = "5s", settle = "3s" }\n'
                       '[[guests]]\nnodes = ["n1"]\nrun = "date +%s > started; mkfifo /tmp/never; read line < /tmp/never"\n'

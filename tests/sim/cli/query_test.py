@@ -38,6 +38,16 @@ class Query(unittest.TestCase):
         self.assertEqual(done.stdout.splitlines()[0].split(),
                          ["color", "sum", "n"])
 
+    def test_json_totals_equal_those_computed_from_the_records(self):
+        def answer(query):
+            return json.loads(ask(query, "--set", "workload.records=true", "--json").stdout)
+        records = [row["fields"] for row in answer("scan *")["rows"] if "fields" in row]
+        sums = {color: sum(int(one["n"]) for one in records if one["color"] == color)
+                for color in {one["color"] for one in records}}
+        self.assertEqual({total["by"]: total["result"] for total in answer("sum n * by color")["totals"] if "by" in total}, sums)
+        columns = ask("scan *", "--set", "workload.records=true").stdout.splitlines()[0].split()
+        self.assertLessEqual({"color", "n"}, set(columns))
+
     def test_unsupported_read_level_error_lists_the_supported_levels(self):
         done = ask("count * at lease")
         self.assertEqual(done.returncode, 2)

@@ -117,6 +117,7 @@ class Server {
   std::string Execute(const Packet& packet) {
     const Nanos age = node_.Now() - began_;
     const Nanos phase = age % (3 * kSecond);
+    if (bug_ == "aborts" && packet.writes()) std::abort();
     if (bug_ == "slow") node_.Sleep(300 * kMillisecond);
     if (bug_ == "stalls" && phase > 600 * kMillisecond) {
       node_.Sleep(3 * kSecond - phase);

@@ -26,7 +26,9 @@ class WithStore(unittest.TestCase):
     def call(self, command, text, *flags, bug="sound", settings=()):
         pathlib.Path(self.directory, "s.toml").write_text(SCENARIO + text, encoding="utf-8")
         flags = [*map(str, flags), *(word for setting in settings for word in ("--set", setting))]
-        return subprocess.run([PROGRAM, command, "s.toml", "--reruns", "0", *flags], cwd=self.directory,
+        if command != "shrink":
+            flags += ["--reruns", "0"]
+        return subprocess.run([PROGRAM, command, "s.toml", *flags], cwd=self.directory,
                               env=os.environ | {"BUG": bug, "NO_COLOR": "1"}, capture_output=True, text=True, check=False)
 
     def run_json(self, code, bug, *settings, text=CRASH % "all"):
@@ -96,6 +98,21 @@ class Sizes(WithStore):
         digests = [int(json.loads(line)["digest"], 16) for line in lines if '"wringer-record-2"' in line]
         self.assertEqual(digests, [digest(1), digest(2, "run.ending=full"), digest(3)])  # seed 1 is a probe
         self.assertNotEqual(digests[1], digest(2))
+
+
+class BrokenProcess(WithStore):
+    def test_crash_of_the_process_is_shrunk_to_the_fault_that_it_needs(self):
+        faults = ('faults.timeline = [{ at = "500ms", do = "pause", node = "n2", for = "50ms" },\n'
+                  '  { at = "1s", do = "crash", node = "n1", for = "50ms" }]\n')
+        done = self.call("shrink", faults, "--seed", 1, "-o", "small.toml", bug="aborts")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        small = tomllib.loads(pathlib.Path(self.directory, "small.toml").read_text(encoding="utf-8"))
+        self.assertEqual([fault["do"] for fault in small["faults"]["timeline"]], ["crash"])
+
+    def test_two_runs_that_differ_are_reported_with_their_first_difference(self):
+        done = self.call("run", "", "--seed", 1, "--twice", bug="uses-rand")
+        self.assertEqual(done.returncode, 3, done.stdout + done.stderr)
+        self.assertRegex(done.stdout, "(?s)not deterministic.*first diff")
 
 
 if __name__ == "__main__":

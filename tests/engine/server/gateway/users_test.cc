@@ -59,6 +59,17 @@ TEST(Users, AdminCommandsRequireTheAdminCategory) {
                         "user bob on #bob ~* -@all +@read +@write\r\n"));
 }
 
+TEST(Users, AclGetuserListsThePermissions) {
+  GatewayOptions options;
+  options.users = UsersWith({{"ann", "~a* +@read"}, {"ops", "+@admin"}});
+  FakeClient client(options);
+  client.Ask({"AUTH", "ops", "ops"});
+  EXPECT_TRUE(absl::StrContains(
+      client.Ask({"ACL", "GETUSER", "ann"}),
+      "commands\r\n$12\r\n-@all +@read\r\n$4\r\nkeys\r\n$3\r\n~a*\r\n"));
+  EXPECT_EQ(client.Ask({"ACL", "GETUSER", "nobody"}), "$-1\r\n");
+}
+
 TEST(Users, UnsupportedAclRulesAreRejected) {
   for (const Slice rule :
        {"-get", "+flushall", "-@connection", "+@hash", "~key", "~a*b*", "~a\\*",
