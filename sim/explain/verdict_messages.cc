@@ -351,7 +351,7 @@ std::string ReasonOf(const JudgedRun& run, const ExpectationResult& result) {
     return run.verdict.expected_seen ? "it occurred" : "it did not occur";
   }
   if (!result.decided_by) {
-    return result.status == ExpectationResult::kHeld ? ""
+    return result.status == ExpectationResult::Status::kHeld ? ""
            : run.verdict.recovery == Recovery::kNotTested
                ? "the run ended early"
                : "the run had nothing to check";
@@ -359,7 +359,7 @@ std::string ReasonOf(const JudgedRun& run, const ExpectationResult& result) {
   const RuleResult& rule = *result.decided_by;
   if (const auto* check = run.verdict.CheckOf(rule)) return check->summary;
   if (const auto line = LineOf(run, rule)) return line->text;
-  return result.status == ExpectationResult::kHeld
+  return result.status == ExpectationResult::Status::kHeld
              ? ""
              : "the run had nothing to check";
 }

@@ -64,10 +64,12 @@ KeyRules RulesOfKey(Slice key, const ExpectSpec& expect) {
 }
 
 ExpectationResult::Status StatusOfExpectation(const RuleResult& result) {
-  if (result.waiver == Waiver::kScenario) return ExpectationResult::kHeld;
-  if (!result.tested()) return ExpectationResult::kUnjudged;
-  return result.status == RuleStatus::kHeld ? ExpectationResult::kHeld
-                                            : ExpectationResult::kViolated;
+  if (result.waiver == Waiver::kScenario)
+    return ExpectationResult::Status::kHeld;
+  if (!result.tested()) return ExpectationResult::Status::kUnjudged;
+  return result.status == RuleStatus::kHeld
+             ? ExpectationResult::Status::kHeld
+             : ExpectationResult::Status::kViolated;
 }
 
 ExpectationResult ResultOfKey(Slice key, const ExpectSpec& expect,
@@ -112,7 +114,7 @@ std::vector<ExpectationResult> ResultsOfExpectations(const Scenario& scenario,
     results.push_back(ResultOfKey(key, scenario.expect, verdict));
   }
   for (const Slice key : source.dropped_expectations) {
-    results.push_back({key, ExpectationResult::kUnjudged});
+    results.push_back({key, ExpectationResult::Status::kUnjudged});
   }
   return results;
 }
@@ -134,7 +136,7 @@ const ExpectationResult* UntestedGuarantee(const Scenario& scenario,
         Info(one.decided_by->rule).kind == RuleKind::kLiveness) {
       continue;
     }
-    if (one.status == ExpectationResult::kUnjudged && one.decided_by &&
+    if (one.status == ExpectationResult::Status::kUnjudged && one.decided_by &&
         one.decided_by->status == RuleStatus::kUntested &&
         ClassOfExpectation(one.key) == ExpectationClass::kGuarantee &&
         absl::c_linear_search(stated, one.key))

@@ -22,9 +22,9 @@ namespace wringer::sim {
 
 // The result of one key of [expect].
 struct ExpectationResult {
-  enum Status : std::uint8_t { kHeld, kViolated, kUnjudged };
+  enum class Status : std::uint8_t { kHeld, kViolated, kUnjudged };
   Slice key;  // in [expect]
-  Status status = kHeld;
+  Status status = Status::kHeld;
   // The result that decides the status; unset if no rule applied to the run.
   std::optional<RuleResult> decided_by{};
 };

@@ -256,9 +256,9 @@ void FillVerdict(const RunToReport& run, reports::RunReport* report) {
   }
   for (const ExpectationResult& result : v.expectations) {
     constexpr const char* kStatusNames[] = {"held", "violated", "unjudged"};
-    report->expectations.push_back({std::string(result.key),
-                                    kStatusNames[result.status],
-                                    ReasonOf(run.judged(), result)});
+    report->expectations.push_back(
+        {std::string(result.key), kStatusNames[static_cast<int>(result.status)],
+         ReasonOf(run.judged(), result)});
   }
   report->recovery = std::string(RecoveryName(v.recovery));
   for (const Halt& halt : run.result.halts) {

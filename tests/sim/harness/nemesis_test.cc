@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "gtest/gtest.h"
 #include "sim/harness/nemesis/patterns.h"
 #include "sim/harness/nemesis/search.h"

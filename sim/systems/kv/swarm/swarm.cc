@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
+#include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/swarm/draws.h"
 
