@@ -116,7 +116,7 @@ WR_ENUM_NAMES(ClientRoute, kRandom, "client route",
               {"leader", "the leader that the client last learned of"},
               {"sticky", "one node per client"},
               {"random", "a random node for each operation"})
-WR_ENUM_NAMES(ClientPath, kResp, "client path",
+WR_ENUM_NAMES(ClientPath, kResp, "protocol",
               {"library", "the client library of the engine"},
               {"resp", "Redis commands, several at once, through a gateway"})
 WR_ENUM_NAMES(Consistency, kNone, "consistency level",
