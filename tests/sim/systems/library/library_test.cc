@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -188,6 +189,53 @@ TEST(Library, LatencyLimitsAreCheckedOnTheUnfuzzedScenario) {
                          "faults.timeline = [{ do = 'crash', node = 'n1', "
                          "when.log = 'never', optional = true }]"),
            "as written, nothing was tested"));
+}
+
+// Clients that update one register in memory. Unless `is_atomic`, the others
+// may run between a client's read and its write.
+Simulation SharedRegister(bool with_transactions, bool is_atomic) {
+  Simulation simulation("register");
+  auto value = std::make_shared<std::string>();
+  simulation.Servers(1, [value](Node&) { value->clear(); });
+  simulation.Clients(3, [=](Node& node) {
+    const auto pause = [&node] {
+      node.Sleep(1 + Nanos(node.Random(kMillisecond)));
+    };
+    for (pause();; pause()) {
+      const std::string seen = *value;
+      if (with_transactions) {
+        Transaction txn = node.BeginTransaction();
+        if (!is_atomic) pause();
+        txn.Replaced("x", seen);
+        *value = txn.value();
+        txn.Committed();
+        continue;
+      }
+      Operation swap = node.BeginCompareAndSet("x", seen);
+      pause();
+      if (node.Random(4) == 0) {
+        swap.Failed("busy");
+      } else if (is_atomic && *value != seen) {
+        swap.Read(*value);
+      } else {
+        *value = swap.value();
+        swap.Written();
+      }
+    }
+  });
+  return simulation;
+}
+
+TEST(Library, FindsLostUpdatesInCompareAndSetAndInBlindWrites) {
+  const std::string calm = "run.length = '100ms'";
+  for (const bool with_transactions : {false, true}) {
+    EXPECT_EQ(
+        SharedRegister(with_transactions, true).FirstFailureAsWritten(2, calm),
+        "");
+    EXPECT_TRUE(Says(
+        SharedRegister(with_transactions, false).FirstFailureAsWritten(2, calm),
+        "safety/"));
+  }
 }
 
 TEST(Library, RejectsTransactionWriteWithoutAPriorRead) {
