@@ -292,40 +292,4 @@ const char* OutcomeName(Outcome outcome) {
   return "?";
 }
 
-const char* OpKindName(OpKind kind) {
-  switch (kind) {
-    case OpKind::kGet:
-      return "get";
-    case OpKind::kPut:
-      return "put";
-    case OpKind::kDelete:
-      return "delete";
-    case OpKind::kCas:
-      return "cas";
-    case OpKind::kRegisterSession:
-      return "register";
-    case OpKind::kBatch:
-      return "batch";
-    case OpKind::kRead:
-      return "read";
-    case OpKind::kTxn:
-      return "txn";
-    case OpKind::kShard:
-      return "shard";
-    case OpKind::kFormat:
-      return "format";
-    case OpKind::kQuery:
-      return "query";
-    case OpKind::kMeasure:
-      return "measure";
-    case OpKind::kExpire:
-      return "expire";
-    case OpKind::kPurge:
-      return "purge";
-    case OpKind::kUsers:
-      return "users";
-  }
-  return "?";
-}
-
 }  // namespace wringer::wire

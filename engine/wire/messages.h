@@ -230,10 +230,8 @@ absl::Status DecodeRequest(Slice body, ClientRequest* request,
 void EncodeReply(const ClientReply& reply, std::string* out);
 absl::Status DecodeReply(Slice body, ClientReply* reply);
 
-// Return the names used in traces and histories, such as "not_leader" and
-// "cas".
+// Returns the name used in traces and histories, such as "not_leader".
 const char* OutcomeName(Outcome outcome);
-const char* OpKindName(OpKind kind);
 
 }  // namespace wringer::wire
 

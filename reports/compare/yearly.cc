@@ -145,10 +145,6 @@ YearlyEstimate EstimateYear(const FailureRates& rates,
   return year;
 }
 
-std::string DowntimeText(const YearlyEstimate& year) {
-  return TimeOf(year.outage_seconds);
-}
-
 std::string YearText(const YearlyEstimate& year) {
   return absl::StrCat(
       AvailabilityText(year.outage_seconds), " (", TimeOf(year.outage_seconds),

@@ -69,8 +69,6 @@ struct YearlyEstimate {
 YearlyEstimate EstimateYear(const FailureRates& rates,
                             const SingleFailureImpact& one);
 
-// "3 min"
-std::string DowntimeText(const YearlyEstimate& year);
 // "99.99943 % (3 min a year without writes, 12.0 s of it failovers); ..."
 std::string YearText(const YearlyEstimate& year);
 

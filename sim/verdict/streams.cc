@@ -140,16 +140,6 @@ std::string Streams::NameOf(const reports::StreamAvailability& stream) const {
   return name;
 }
 
-std::set<std::uint32_t> Streams::GroupsOf(
-    const reports::StreamAvailability& stream) const {
-  if (stream.group != 0 || groups_.empty()) return {stream.group};
-  std::set<std::uint32_t> groups;
-  for (const std::vector<std::uint32_t>& table : groups_) {
-    groups.insert(table.begin(), table.end());
-  }
-  return groups;
-}
-
 std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
                                 const reports::StreamAvailability& stream) {
   std::vector<StreamCall> calls;

@@ -45,9 +45,6 @@ class Streams {
   // "writes", "writes in group 2", "writes across groups", "transactions
   // that use group 2".
   std::string NameOf(const reports::StreamAvailability& stream) const;
-  // All groups whose replicas serve the stream; 0 if the cluster has one group.
-  std::set<std::uint32_t> GroupsOf(
-      const reports::StreamAvailability& stream) const;
 
  private:
   // The groups in whose streams of transactions `txn` counts.

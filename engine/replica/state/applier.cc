@@ -317,8 +317,8 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
       command.kind != OpKind::kTxn && command.kind != OpKind::kExpire &&
       command.kind != OpKind::kUsers) {
     return absl::UnimplementedError(absl::StrCat(
-        "log entry ", entry.index.value(), " is a ",
-        wire::OpKindName(command.kind), ", which this version cannot execute"));
+        "log entry ", entry.index.value(), " has an operation of kind ",
+        static_cast<int>(command.kind), ", which this version cannot execute"));
   }
   // Build the key long before the lookup, for speed: the CPU is slow to read a
   // whole word that was just written byte by byte.

@@ -197,10 +197,4 @@ void EventQueue::Remove(EventList* list, EventIndex index) {
   RemoveAndMarkTaken(list, index, event);
 }
 
-std::size_t EventQueue::bytes() const {
-  return sizeof(*this) +
-         std::size_t{capacity_} *
-             (sizeof(Event) + sizeof(EventIndex) + sizeof(Nanos));
-}
-
 }  // namespace wringer::sim

@@ -167,7 +167,6 @@ class EventQueue {
   // True if the queue has no event before kEndOfTime.
   bool idle() const { return (groups_ & kFiniteTimeGroupMask) == 0; }
   std::size_t size() const { return live_; }  // events not yet freed
-  std::size_t bytes() const;                  // memory held
 
  private:
   static constexpr int kDigitBits = 8;
