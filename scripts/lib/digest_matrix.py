@@ -240,7 +240,7 @@ def first_other_draw(builds, seeds):
     """The first command that prints another scenario of the swarm than the
     reference does, or None."""
     for seed in range(1, seeds + 1):
-        commands = [(binary, "scenario", "dump", "--swarm", "--seed", str(seed))
+        commands = [(binary, "fuzz", "--dump", "--seed", str(seed))
                     for _, binary in builds]
         texts = [subprocess.run(command, capture_output=True, check=True).stdout
                  for command in commands]

@@ -68,8 +68,8 @@ class Matrix(unittest.TestCase):
 
     def test_mismatch_in_a_generated_scenario_is_reported_with_its_seed(self):
         self.scenarios[:0] = ["--swarm-seeds", "3"]
-        self.expect_difference(GOOD, f'[ "$5" != 2 ] || echo other\n{GOOD}',
-                               "clang scenario dump --swarm --seed 2")
+        self.expect_difference(GOOD, f'[ "$4" != 2 ] || echo other\n{GOOD}',
+                               "clang fuzz --dump --seed 2")
 
     def test_nonzero_exit_code_of_a_run_fails_the_check(self):
         self.expect_difference(GOOD, "echo boom >&2; exit 3",

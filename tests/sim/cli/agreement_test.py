@@ -61,7 +61,7 @@ class Agreement(test_util.InScratch):
 
     def test_all_report_formats_agree_on_a_saved_failure(self):
         for text in FAILING:
-            code, _ = self.sweep_json(self.write("s.toml", text), "--swarm", "--seeds", str(SEEDS), "--reruns", "8",
+            code, _ = self.fuzz_json(self.write("s.toml", text), "--seeds", str(SEEDS), "--reruns", "8",
                                       "--junit", self.path("junit.xml"))
             self.assertEqual(code, 1, text)
             junit = "".join(xml.etree.ElementTree.tostring(node, encoding="unicode")
@@ -88,7 +88,7 @@ class Agreement(test_util.InScratch):
 
     def test_final_verdict_describes_the_original_run_not_the_shrunk_one(self):
         scenario = self.write("s.toml", FAILING[0])
-        _, sweep = self.sweep_json(scenario, "--swarm", "--seeds", str(SEEDS), "--reruns", "0")
+        _, sweep = self.fuzz_json(scenario, "--seeds", str(SEEDS), "--reruns", "0")
         words = ["fuzz", scenario, "--seed", sweep["buckets"][0]["seed"], "--out", self.results]
         doc = json.loads(test_util.wringer(*words, "--json").stdout)
         self.assertNotEqual(doc["headline"], doc["failure"]["headline"])

@@ -36,17 +36,17 @@ class Swarm(unittest.TestCase):
     """A seed draws the scenario; explicit settings have priority."""
 
     def design(self, *words):
-        done = wringer("run", "--swarm", "--seed", "5", *words)
+        done = wringer("fuzz", "--seed", "5", *words)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout.splitlines()[0]
 
     def test_dumped_generated_scenario_reproduces_the_same_digest(self):
-        dumped = wringer("scenario", "dump", "--swarm", "--seed", "5")
+        dumped = wringer("fuzz", "--dump", "--seed", "5")
         with tempfile.TemporaryDirectory() as folder:
             path = os.path.join(folder, "dumped.toml")
             with open(path, "w", encoding="utf-8") as file:
                 file.write(dumped.stdout)
-            _, drawn = json_of("run", "--swarm", "--seed", "5")
+            _, drawn = json_of("fuzz", "--seed", "5")
             _, again = json_of("run", path)
         self.assertEqual(drawn["digest"], again["digest"])
 
@@ -63,7 +63,7 @@ class Swarm(unittest.TestCase):
             self.design("--set", "replication.raft.pre_vote=false"))
 
     def test_unknown_setting_is_a_usage_error_with_a_suggestion(self):
-        done = wringer("run", "--swarm", "--seed", "5", "--set",
+        done = wringer("fuzz", "--seed", "5", "--set",
                        "cluster.nods=3")
         self.assertEqual(done.returncode, 2)
         self.assertIn("did you mean `cluster.nodes`", done.stderr)

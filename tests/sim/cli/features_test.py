@@ -45,12 +45,12 @@ class Features(unittest.TestCase):
                 self.assertEqual({row["stage"] for row in rows}, {"detected"})
 
     def test_printed_replay_command_includes_the_feature_option(self):
-        done = wringer("run", "--swarm", "--feature", "sets", "--seed", "1",
+        done = wringer("fuzz", "--feature", "sets", "--seed", "1",
                        "--no-keep", "--set", 'mutants=["dots_revive_elements"]')
         self.assertIn("fuzz --feature sets --seed 1", done.stdout)
 
     def test_unknown_fuzzer_feature_is_rejected(self):
-        done = wringer("run", "--swarm", "--feature", "set")
+        done = wringer("fuzz", "--feature", "set")
         self.assertEqual(done.returncode, 2)
         self.assertIn("sets", done.stderr)
 

@@ -26,9 +26,9 @@ class Project(test_util.InScratch):
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
-    def summary(self, code, *words):
+    def summary(self, code, *words, command="sweep"):
         """Makes a sweep; self.output is what it has printed."""
-        self.output = self.call(code, "sweep", *words, "--reruns", "0")
+        self.output = self.call(code, command, *words, "--reruns", "0")
         return json.loads(pathlib.Path(self.latest("summary.json")).read_text(encoding="utf-8"))
 
     def keep(self, *flags):
@@ -50,8 +50,8 @@ class Regressions(Project):
         self.assertEqual(kept, f"kept/{found['name']}.toml")
         self.assertIn("exists", self.call(2, "keep", found["name"]))
         self.write("s.toml", test_util.TINY)
-        for flags in [], ["--swarm"]:
-            [again] = self.summary(1, "s.toml", *flags, "--runs", "1")["buckets"]
+        for command in "sweep", "fuzz":
+            [again] = self.summary(1, "s.toml", "--runs", "1", command=command)["buckets"]
             self.assertEqual((again["name"], again["scenario"]), (found["name"], kept))
         self.edit(kept, r"^mutants.*", "")
         self.assertEqual(self.summary(0, "s.toml", "--seeds", "1..2")["runs"], 3)

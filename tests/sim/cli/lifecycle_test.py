@@ -313,7 +313,7 @@ class KillProcess(images_test.WithImages):
         scenario = self.write("s.toml", HEAD + guests("plain", run=IDLE) + guests("worker", run=IDLE, restart="always") +
                               guests("job", role="job", run="true", restart="on-failure") +
                               guests("spared", run=IDLE, restart="always", exclude_faults=["crash"]))
-        dumps = [tomllib.loads(test_util.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout) for seed in range(9, 41)]
+        dumps = [tomllib.loads(test_util.wringer("fuzz", scenario, "--dump", "--seed", str(seed)).stdout) for seed in range(9, 41)]
         self.assertEqual({fault["node"] for dump in dumps for fault in dump["faults"].get("timeline", []) if fault["do"] == "kill-process"},
                          {"worker"})
 

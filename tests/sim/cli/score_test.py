@@ -52,7 +52,7 @@ class Score(unittest.TestCase):
 
     def again(self, row, setting):
         model = [] if row["model"] == "any" else ["--set", "replication.model=" + row["model"]]
-        done = wringer("run", "--swarm", *model, "--seed", row["seed"],
+        done = wringer("fuzz", *model, "--seed", row["seed"],
                        "--set", setting, "--json", "--no-keep")
         return json.loads(done.stdout)
 

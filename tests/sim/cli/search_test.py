@@ -104,7 +104,7 @@ class Scenarios(test_util.InScratch):
                          "-v", *words)
 
     def drawn(self, scenario, seed, *words):
-        done = test_util.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed), *words,
+        done = test_util.wringer("fuzz", scenario, "--dump", "--seed", str(seed), *words,
                                  env={"WRINGER_CACHE": self.path("cache")})
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
@@ -188,7 +188,7 @@ class Triggers(Scenarios):
 
 class Swarm(Scenarios):
     def records(self, code, scenario, *words):
-        done = test_util.wringer("sweep", scenario, "--swarm", "--out", self.results, "--jsonl", *words)
+        done = test_util.wringer("fuzz", scenario, "--out", self.results, "--jsonl", *words)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         records = [json.loads(line) for line in done.stdout.splitlines() if '"wringer-record-2"' in line]
         return sorted(records, key=lambda record: int(record["seed"], 16))
@@ -201,7 +201,7 @@ class Swarm(Scenarios):
         self.assertEqual([record["digest"] for record in alone], [record["digest"] for record in records])
 
     def summary(self, scenario, seeds):
-        return self.sweep_json(scenario, "--swarm", "--seeds", seeds, "--reruns", "0", env={"WRINGER_CACHE": self.path("cache")})[1]
+        return self.fuzz_json(scenario, "--seeds", seeds, "--reruns", "0", env={"WRINGER_CACHE": self.path("cache")})[1]
 
     def case(self, name, violation="safety/always"):
         """Returns the sites of a sweep that has found the bug of this scenario."""
@@ -258,7 +258,7 @@ class Swarm(Scenarios):
         scenario = self.scenario()
         # The program reads its files only when it starts.
         self.assertIn("read", {fault.get("when", {}).get("call") for fault in self.faults(scenario, range(9, 49))})
-        done = test_util.wringer("sweep", scenario, "--swarm", "--out", self.results, "--seeds", "1..2", "-v")
+        done = test_util.wringer("fuzz", scenario, "--out", self.results, "--seeds", "1..2", "-v")
         self.assertRegex(done.stdout, r" 0 of \d+ fault injection sites covered; not covered: (?!log )")
 
     def test_overriding_the_disk_device_does_not_change_generated_faults(self):

@@ -217,32 +217,32 @@ class Drivers(WithScenarios):
 
     def test_fuzzer_injects_only_network_faults_into_the_test_driver(self):
         case = self.case("swarm-kills-the-driver")
-        self.assertIn(" 0 failed", self.call(0, "sweep", case, "--swarm", "--seeds", "1..8", "-j", "1", "--out", self.results))
+        self.assertIn(" 0 failed", self.call(0, "fuzz", case, "--seeds", "1..8", "-j", "1", "--out", self.results))
         scenario = self.write("s.toml", HEAD + STACK)
         hits = set()
         for seed in range(1, 33):
-            dump = test_util.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout
+            dump = test_util.wringer("fuzz", scenario, "--dump", "--seed", str(seed)).stdout
             self.assertNotIn("does not affect", self.call(0, "scenario", "check", self.write("drawn.toml", dump)))
             hits |= {fault["do"] for fault in tomllib.loads(dump)["faults"].get("timeline", []) if "'test'" in str(fault)}
         self.assertTrue(hits and hits <= {"partition", "link", "reset-connections"}, hits)
 
-    def sweep(self, code, text):
-        return self.call(code, "sweep", self.write("s.toml", HEAD + text), "--swarm", "--seeds", "1..6", "-j", "1",
+    def fuzz_output(self, code, text):
+        return self.call(code, "fuzz", self.write("s.toml", HEAD + text), "--seeds", "1..6", "-j", "1",
                          "--out", self.results)
 
     def test_sweep_reports_excluded_faults_and_restarted_programs(self):
         once = "test -e ran && exec sleep 999; >ran; sync; sleep 0.05; exit 1"
-        said = self.sweep(0, guests("db", run=once, restart="always", exclude_faults=["pause"]) + guests("test") + CHECK)
+        said = self.fuzz_output(0, guests("db", run=once, restart="always", exclude_faults=["pause"]) + guests("test") + CHECK)
         for note in ("db exited and was restarted", "in 6 runs: `exclude_faults` protects db from pause",
                      "in 6 runs: only network faults for test"):
             self.assertIn(note, said)
 
     def test_fuzzing_is_rejected_if_all_faults_are_excluded(self):
-        self.assertIn("no fault can be generated", self.sweep(2, guests("db", run=IDLE, exclude_faults=["*"]) + CHECK))
+        self.assertIn("no fault can be generated", self.fuzz_output(2, guests("db", run=IDLE, exclude_faults=["*"]) + CHECK))
 
     def test_generated_packet_loss_is_a_temporary_fault_not_a_network_setting(self):
         scenario = self.write("s.toml", HEAD + STACK)
-        drawn = [tomllib.loads(test_util.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout)
+        drawn = [tomllib.loads(test_util.wringer("fuzz", scenario, "--dump", "--seed", str(seed)).stdout)
                  for seed in range(1, 17)]
         self.assertEqual({one["network"]["loss"] for one in drawn}, {"0%"})
         self.assertIn("packet-loss", str(drawn))
@@ -250,7 +250,7 @@ class Drivers(WithScenarios):
     def test_write_triggered_faults_are_not_generated_without_clients(self):
         scenario = self.write("s.toml", HEAD + STACK)
         for seed in range(1, 33):
-            self.assertNotIn("write-acked", self.call(0, "scenario", "dump", scenario, "--swarm", "--seed", str(seed)))
+            self.assertNotIn("write-acked", self.call(0, "fuzz", scenario, "--dump", "--seed", str(seed)))
 
     def test_fault_on_all_nodes_skips_the_test_driver(self):
         once = command("echo >> /data/starts; sync; sleep 0.9; test $(wc -l < /data/starts) = 1", at="0s") + CHECK

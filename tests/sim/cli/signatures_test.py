@@ -25,7 +25,7 @@ class FailureSignatures(keep_test.Project):
         shutil.copy(data + "store.toml", self.folder)
         subprocess.run(["cc", "-O1", "-o", self.path("store"), data + "store.c"], check=True)
 
-    def fuzz(self, bug, first, last, reruns="0"):
+    def buckets_of(self, bug, first, last, reruns="0"):
         done = test_util.wringer("fuzz", "store.toml", "--set", "variant=" + bug, "--seeds", f"{first}..{last}",
                                  "--reruns", reruns, "--json", cwd=self.folder)
         return json.loads(done.stdout)["buckets"]
@@ -35,7 +35,7 @@ class FailureSignatures(keep_test.Project):
 
     def agreed_failure(self, bug):
         """Finds the bug, and returns its bucket and the text of its known file."""
-        bucket = next(found[0] for last in (4, 16, 64, 200) if (found := self.fuzz(bug, 1, last, "4")))
+        bucket = next(found[0] for last in (4, 16, 64, 200) if (found := self.buckets_of(bug, 1, last, "4")))
         signature, folder = bucket["signature"], pathlib.Path(self.folder, bucket["directory"])
         one_run = self.told(1, "fuzz", "store.toml", "--set", "variant=" + bug, "--seed", bucket["seed"], "--reruns", "0")
         saved = self.told(1, "replay", folder, "--reruns", "0")["failure"]
@@ -59,11 +59,11 @@ class FailureSignatures(keep_test.Project):
             self.write("kept/known.toml", known)
             rows = tomllib.loads(known)["known"]["match"]
             for bug, bucket, _ in by_fate.values():
-                new = [one["signature"] for one in self.fuzz(bug, bucket["seed"], bucket["seed"])]
+                new = [one["signature"] for one in self.buckets_of(bug, bucket["seed"], bucket["seed"])]
                 self.assertEqual(bucket["signature"] in new, bucket["signature"] not in rows, (bug, rows))
 
     def test_lost_writes_from_one_recovery_bug_are_grouped_by_cause_not_location(self):
-        losses = [bucket for bucket in self.fuzz("replay_stops", 1, 24) if bucket["violation"] == "safety/lost-ack"]
+        losses = [bucket for bucket in self.buckets_of("replay_stops", 1, 24) if bucket["violation"] == "safety/lost-ack"]
         self.assertGreaterEqual(max(bucket["count"] for bucket in losses), 3)
         self.assertEqual(len(losses), len({bucket["signature"].get("fate") for bucket in losses}))
 

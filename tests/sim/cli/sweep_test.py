@@ -68,7 +68,7 @@ class Results(InScratch):
 
     def test_reported_cpu_time_includes_shrinking(self):
         before = resource.getrusage(resource.RUSAGE_CHILDREN)
-        doc = self.sweep_json(self.tiny, "--swarm", *MUTANT, "--seeds", "1..4")[1]
+        doc = self.fuzz_json(self.tiny, *MUTANT, "--seeds", "1..4")[1]
         after = resource.getrusage(resource.RUSAGE_CHILDREN)
         used = (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime) * 1e9
         cpu = doc["environment"]["cpu_ns"]
@@ -80,7 +80,7 @@ class Results(InScratch):
 
     def test_summary_stays_within_its_line_limit(self):
         for flags, limit in ([], 12), (MUTANT, 30):
-            done = self.sweep(self.tiny, "--swarm", *flags, "--seeds", "1..4")
+            done = self.fuzz(self.tiny, *flags, "--seeds", "1..4")
             self.assertLessEqual(len(done.stdout.splitlines()), limit, done.stdout)
 
     def test_permitted_lost_writes_are_mentioned_in_the_verdict_line(self):
@@ -194,7 +194,7 @@ class Resume(InScratch):
         self.assertIn("its replay may differ", done.stdout)
 
     def test_generated_runs_honor_an_explicit_wall_clock_limit(self):
-        done = self.sweep("--swarm", "--seeds", "392..392", "--set", "run.limits.wall=1ms")
+        done = self.fuzz("--seeds", "392..392", "--set", "run.limits.wall=1ms")
         self.assertIn("✗ hang-", done.stdout)
 
     def test_resume_suggests_the_newest_sweep_if_latest_points_to_a_single_run(self):
@@ -274,7 +274,7 @@ class Buckets(InScratch):
                          (bucket["digest"], bucket["fingerprint"], bucket["headline"]))
 
     def test_all_report_formats_have_the_same_failure_headline(self):
-        done = self.sweep(self.tiny, "--swarm", *MUTANT, "--seeds", "1..4")
+        done = self.fuzz(self.tiny, *MUTANT, "--seeds", "1..4")
 
         def read(name):
             return pathlib.Path(self.latest(name)).read_text(encoding="utf-8")

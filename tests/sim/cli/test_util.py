@@ -87,8 +87,16 @@ class InScratch(unittest.TestCase):
     def sweep(self, *args, env=None):
         return wringer("sweep", *args, "--out", self.results, env=env)
 
+    def fuzz(self, *args, env=None):
+        return wringer("fuzz", *args, "--out", self.results, env=env)
+
     def sweep_json(self, *args, env=None):
-        done = self.sweep(*args, "--json", env=env)
+        return self.code_and_json(self.sweep(*args, "--json", env=env))
+
+    def fuzz_json(self, *args, env=None):
+        return self.code_and_json(self.fuzz(*args, "--json", env=env))
+
+    def code_and_json(self, done):
         self.assertEqual(done.stdout.count("\n"), 1, done.stderr)
         return done.returncode, json.loads(done.stdout)
 

@@ -42,8 +42,8 @@ class Passwords(InScratch):
 
     def test_dumped_and_saved_scenarios_contain_no_passwords(self):
         real = self.write("real.toml", TINY + self.REAL + self.SECRETS + ONCE)
-        for swarm in ([], ["--swarm", "--seed", "1"]):
-            done = wringer("scenario", "dump", real, *swarm)
+        for command in (["scenario", "dump"], ["fuzz", "--dump", "--seed", "1"]):
+            done = wringer(*command, real)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertNotIn("SESAME", done.stdout)
         done = self.sweep(real, "--seeds", "1..2", *test_util.MUTANT)

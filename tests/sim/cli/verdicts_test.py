@@ -99,8 +99,8 @@ class Sweeps(unittest.TestCase):
         self.addCleanup(directory.cleanup)
         self.scratch = directory.name
 
-    def sweep(self, *words):
-        done = test_util.wringer("sweep", *map(str, words), cwd=self.scratch)
+    def sweep(self, *words, command="sweep"):
+        done = test_util.wringer(command, *map(str, words), cwd=self.scratch)
         return done.returncode, done.stdout + done.stderr
 
     def test_a_scenario_that_cannot_start_is_inconclusive(self):
@@ -111,15 +111,16 @@ class Sweeps(unittest.TestCase):
         self.assertEqual(code, 4, output)
 
     def test_scripted_fault_from_the_command_line_does_not_disable_generated_faults(self):
-        code, output = self.sweep(data("sweeps/set-switches-swarm-off.toml"), "--swarm", "--seeds", "1..4",
-                                  "--set", 'faults.timeline.nap={ at = "100ms", do = "pause", node = "n1", for = "1ms" }')
+        code, output = self.sweep(data("sweeps/set-switches-swarm-off.toml"), "--seeds", "1..4",
+                                  "--set", 'faults.timeline.nap={ at = "100ms", do = "pause", node = "n1", for = "1ms" }',
+                                  command="fuzz")
         self.assertEqual(code, 1, output)
         self.assertIn("✗ lost-ack-", output)
 
     def test_fuzzer_never_wipes_the_disk_of_the_only_replica(self):
         for seed in range(1, 31):
-            drawn = test_util.wringer("scenario", "dump", data("sweeps/beyond-wipes-the-only-disk.toml"),
-                                  "--swarm", "--beyond", "--seed", str(seed))
+            drawn = test_util.wringer("fuzz", data("sweeps/beyond-wipes-the-only-disk.toml"),
+                                      "--dump", "--beyond", "--seed", str(seed))
             self.assertEqual(drawn.returncode, 0, drawn.stderr)
             self.assertNotIn('"wipe"', drawn.stdout)
 

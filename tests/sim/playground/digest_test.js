@@ -21,7 +21,7 @@ after(() => rmSync(scratch, { recursive: true }));
 
 function generated(number) {
   const file = join(scratch, `generated-${number}.toml`);
-  writeFileSync(file, execFileSync(wringer, ['scenario', 'dump', '--swarm', '--seed', String(number)]));
+  writeFileSync(file, execFileSync(wringer, ['fuzz', '--dump', '--seed', String(number)]));
   return file;
 }
 

@@ -19,7 +19,7 @@ function(build_and_run folder)
   step(0 ${CMAKE_COMMAND} -S . -B ${folder} -G Ninja ${ARGN})
   step(0 ${CMAKE_COMMAND} --build ${folder} -j 2)
   foreach(example register two_phase_commit)
-    step(1 ${WORK}/${folder}/${example} sweep --swarm --seeds 1..40)
+    step(1 ${WORK}/${folder}/${example} fuzz --seeds 1..40)
     execute_process(COMMAND nm -C ${WORK}/${folder}/${example} OUTPUT_VARIABLE names
                     COMMAND_ERROR_IS_FATAL ANY)
     if(names MATCHES "wringer::(replica|replication|storage|wal|shard|wire|client)::[^\n]*")

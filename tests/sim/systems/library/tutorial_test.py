@@ -55,7 +55,7 @@ class Tutorial(unittest.TestCase):
 
     def test_excluding_one_fault_type_does_not_change_other_generated_faults(self):
         def dumps(*settings):
-            return "".join(self.call(0, "register_fixed", "scenario", "dump", "--swarm", "--seed", str(seed), *settings)
+            return "".join(self.call(0, "register_fixed", "fuzz", "--dump", "--seed", str(seed), *settings)
                            for seed in range(1, 5))  # later seeds also depend on what these have reached
         said, changed = dumps(), dumps("--set", 'fuzz.exclude=["power-loss"]')
         self.assertIn("link-", said)
@@ -64,7 +64,7 @@ class Tutorial(unittest.TestCase):
         self.assertNotIn('do = "power-loss"', changed)
 
     def test_html_report_shows_a_rerun_command_for_the_users_binary(self):
-        self.call(0, "register_fixed", "run", "--swarm", "--seed", "1", "--html", "page.html")
+        self.call(0, "register_fixed", "fuzz", "--seed", "1", "--html", "page.html")
         with open(self.folder + "/page.html", encoding="utf-8") as file:
             self.assertIn("<code>register_fixed run scenario.toml", file.read())
 
